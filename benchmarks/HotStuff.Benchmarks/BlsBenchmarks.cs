@@ -64,7 +64,7 @@ public class BlsBenchmarks
     }
 
     [Benchmark]
-    public HashedMessage Hash_a_statement() => HashedMessage.Of(_statement);
+    public void Hash_a_statement() => HashedMessage.Of(_statement);
 
     [Benchmark]
     public void Sign_a_share() => _deal.Shares[0].Sign(_message, _share);
@@ -91,7 +91,7 @@ public class BlsBenchmarks
     public bool Add_up_a_quorum_and_verify_the_result() => _multi.TryCombine(_message, _shares, _sum, _bad);
 
     [Benchmark]
-    public BlsPublicKey Add_up_the_keys_of_a_quorum() => BlsPublicKey.Aggregate(_signers.Select(_multi.ShareKey));
+    public void Add_up_the_keys_of_a_quorum() => BlsPublicKey.Aggregate(_signers.Select(_multi.ShareKey));
 
     [Benchmark]
     public void Multiply_two_pairings() =>

@@ -34,7 +34,7 @@ public class Ed25519Benchmarks
     public bool Verify_a_certificate_of_22() => _large.Scheme.VerifyCombined(_large.Statement, _large.Certificate);
 
     [Benchmark]
-    public Signature Sign_a_share() => _small.Signer.SignShare(_small.Statement);
+    public void Sign_a_share() => _small.Signer.SignShare(_small.Statement);
 
     /// <summary>The table of a key is made when it is first used.</summary>
     [Benchmark]

@@ -33,33 +33,33 @@ public class HotPathBenchmarks
         _certificate = new MessageVerifier(genesis).Combine(statement, shares).Certificate!.Value;
         _client = ClientSigner.Create(genesis.ChainId, Height.Genesis);
         _segment = Segment(1);
-        _block = Encode_a_block_of_400();
+        _block = (Block)Encode_a_block_of_400();
     }
 
     [Benchmark]
-    public Block Encode_a_block_of_400() => Block.Create(
+    public object Encode_a_block_of_400() => Block.Create(
         _genesis.ChainId, Epoch.Genesis, new View(2), new Height(2), DateTimeOffset.UnixEpoch, default, _certificate, [_segment], [],
         _limits.BatchDigests);
 
     [Benchmark]
-    public Block? Decode_a_block_of_400() => Block.TryDecode(_genesis.ChainId, _limits, _block.Encoded);
+    public object? Decode_a_block_of_400() => Block.TryDecode(_genesis.ChainId, _limits, _block.Encoded);
 
     [Benchmark]
-    public Verification<Vote> Verify_a_vote() => new MessageVerifier(_genesis).Verify(new Unverified<Vote>(_vote));
+    public void Verify_a_vote() => new MessageVerifier(_genesis).Verify(new Unverified<Vote>(_vote));
 
     [Benchmark]
-    public Verification<QuorumCertificate> Verify_a_certificate() =>
+    public void Verify_a_certificate() =>
         new MessageVerifier(_genesis).Verify(new Unverified<QuorumCertificate>(_certificate));
 
     [Benchmark(OperationsPerInvoke = Commands)]
-    public SegmentResults Execute_empty_commands()
+    public object Execute_empty_commands()
     {
         var table = new ClientTable(_limits);
         return table.Execute(_segment, new KeyValueStore());
     }
 
     [Benchmark]
-    public CommandSegment Form_a_segment_of_400() => Segment(_sequence += Commands);
+    public object Form_a_segment_of_400() => Segment(_sequence += Commands);
 
     private CommandSegment Segment(long first) =>
         CommandSegment.Create(_genesis.ChainId, _client, first, new Height(1000), [.. Enumerable.Repeat(ReadOnlyMemory<byte>.Empty, Commands)]);

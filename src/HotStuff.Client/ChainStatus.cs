@@ -1,5 +1,4 @@
 using System.Collections.ObjectModel;
-using System.ComponentModel;
 using HotStuff.Client.Sessions;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -9,8 +8,7 @@ namespace HotStuff.Client;
 /// <summary>Status of a chain, as its replicas report it.</summary>
 /// <param name="Configuration">The latest verified epoch, with its validators and their addresses.</param>
 /// <param name="Replicas">One status per validator, in order; null if it did not answer in time.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList<NodeStatus?> Replicas)
+internal sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList<NodeStatus?> Replicas)
 {
     /// <summary>All epochs so far, with the <see cref="Handover"/> that proves each change.</summary>
     public EpochChain? Epochs { get; init; }
@@ -98,8 +96,7 @@ public sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyList
 /// <summary>A future validator.</summary>
 /// <param name="Replica">Its number and address.</param>
 /// <param name="Status">Its status; null if it did not answer in time.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Follower(Validator Replica, NodeStatus? Status)
+internal sealed record Follower(Validator Replica, NodeStatus? Status)
 {
     /// <summary>Whether it is at most 1,000 blocks below <paramref name="height"/>, the validators' executed height.</summary>
     public bool HasCaughtUpWith(Height height) => Status is { } status && status.Executed.Number >= height.Number - MaxBlocksInFlight;
@@ -112,5 +109,4 @@ public sealed record Follower(Validator Replica, NodeStatus? Status)
 /// <param name="Replica">The replica.</param>
 /// <param name="IsReached">Whether it answered.</param>
 /// <param name="Problem">Why it did not answer, or why the epoch cannot begin, such as missing approvals; null if accepted.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ProposalAnswer(ReplicaId Replica, bool IsReached, string? Problem);
+internal sealed record ProposalAnswer(ReplicaId Replica, bool IsReached, string? Problem);

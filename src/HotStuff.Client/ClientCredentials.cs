@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.ComponentModel;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using HotStuff.Consensus;
@@ -20,7 +19,7 @@ public sealed class ClientCredentials : IDisposable
 
     /// <summary>Combines a key with its grant.</summary>
     /// <exception cref="ConfigurationProblemException">The grant names another key.</exception>
-    public ClientCredentials(ClientKey key, ClientGrant grant)
+    internal ClientCredentials(ClientKey key, ClientGrant grant)
     {
         ArgumentNullException.ThrowIfNull(key);
         ArgumentNullException.ThrowIfNull(grant);
@@ -118,8 +117,7 @@ internal sealed class GrantedKey(ClientKey key, ClientGrant grant)
 }
 
 /// <summary>A grant as JSON: fields for human readers, and the signed grant, which alone is authoritative.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class GrantFile
+internal static class GrantFile
 {
     private const int MaxFileBytes = 16 * 1024;
 

@@ -126,7 +126,7 @@ public sealed class HotStuffClient : IHotStuffClient
     /// <param name="cancellation">Stops waiting.</param>
     /// <exception cref="HotStuffClientException">f+1 replicas have another chain or protocol version.</exception>
     /// <exception cref="ConfigurationProblemException">The epoch file cannot be read, or is another chain's.</exception>
-    public static async Task<ChainStatus> AskStatusAsync(
+    internal static async Task<ChainStatus> AskStatusAsync(
         ClientOptions options,
         bool includeDigest,
         TimeSpan timeout,
@@ -191,7 +191,7 @@ public sealed class HotStuffClient : IHotStuffClient
     /// <returns>One answer per current validator, in order.</returns>
     /// <exception cref="HotStuffClientException">f+1 replicas have another chain or protocol version.</exception>
     /// <exception cref="ConfigurationProblemException">The epoch file cannot be read, or is another chain's.</exception>
-    public static Task<IReadOnlyList<ProposalAnswer>> ProposeEpochAsync(
+    internal static Task<IReadOnlyList<ProposalAnswer>> ProposeEpochAsync(
         ClientOptions options, NextEpoch next, TimeSpan timeout, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(options);

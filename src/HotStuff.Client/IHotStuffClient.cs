@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
@@ -113,7 +112,6 @@ public readonly record struct QueryResult(ReadOnlyMemory<byte> Result, Height He
 /// buffer alive.
 /// </param>
 /// <param name="Failure">Why there is no result, or <see cref="ClientFailure.None"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct CommandOutcome(
     long Sequence,
     long Tag,
@@ -123,7 +121,6 @@ public readonly record struct CommandOutcome(
     ClientFailure Failure);
 
 /// <summary>Receiver of batches of command outcomes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IResultSink
 {
     /// <summary>Receives exactly one outcome per command. It may submit further commands.</summary>
@@ -144,7 +141,6 @@ public interface IResultSink
 /// <param name="Disagreements">Results that differed from another replica's for the same command.</param>
 /// <param name="Rejections">Batches that a replica rejected.</param>
 /// <param name="Malformed">Unreadable messages; each closed a connection.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ClientStatistics(
     int Connected,
     long SegmentsSent,

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.ComponentModel;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Client;
@@ -14,7 +13,6 @@ namespace HotStuff.Cluster;
 
 /// <summary>How a node stopped.</summary>
 /// <param name="Failure">The one-line reason for a failure; null after a clean stop.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeExit(string? Failure);
 
 /// <summary>
@@ -54,8 +52,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
     /// <summary>Completes when the node has stopped, on request or because of a failure.</summary>
     public Task<NodeExit> WhenStopped => _shutdown.WhenStopped;
 
-    /// <summary>The node's counters.</summary>
-    public NodeCounters Counters => _actors.Counters;
+    internal NodeCounters Counters => _actors.Counters;
 
     /// <inheritdoc/>
     public ReplicaId Self => _opened.Self;
@@ -63,28 +60,36 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
     /// <inheritdoc/>
     public Genesis Genesis { get; }
 
-    /// <inheritdoc/>
-    public EpochConfiguration Configuration => _opened.Epochs.Now.Current;
+    internal EpochConfiguration Configuration => _opened.Epochs.Now.Current;
 
-    /// <inheritdoc/>
-    public Validator Description => _opened.Epochs.Self;
+    internal Validator Description => _opened.Epochs.Self;
 
-    /// <inheritdoc/>
-    public LinkCounters Links => _actors.Links;
+    internal LinkCounters Links => _actors.Links;
 
-    /// <inheritdoc/>
-    public OpsSystem? Ops => _ops.Current;
+    internal OpsSystem? Ops => _ops.Current;
+
+    NodeCounters IOperatedNode.Counters => Counters;
+
+    EpochConfiguration IOperatedNode.Configuration => Configuration;
+
+    Validator IOperatedNode.Description => Description;
+
+    LinkCounters IOperatedNode.Links => Links;
+
+    IReadOnlyList<Evidence> IOperatedNode.Evidence => Evidence;
+
+    ClusterFeed IOperatedNode.Feed => Feed;
+
+    OpsSystem? IOpsMember.Ops => Ops;
 
     string? IOpsMember.WhyNoMembership => _ops.WhyNot;
 
     /// <inheritdoc/>
     public bool IsPaused => _paused;
 
-    /// <inheritdoc/>
-    public IReadOnlyList<Evidence> Evidence => _opened.Store.Evidence;
+    internal IReadOnlyList<Evidence> Evidence => _opened.Store.Evidence;
 
-    /// <inheritdoc/>
-    public ClusterFeed Feed => _actors.ClusterFeed;
+    internal ClusterFeed Feed => _actors.ClusterFeed;
 
     ActorSystem IOperatedNode.ConsensusSystem => _opened.System;
 
@@ -122,13 +127,18 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
     /// <param name="genesis">The chain and its validators.</param>
     /// <param name="signer">This replica's keys.</param>
     /// <param name="stateMachine">A state machine in its initial state. The node takes ownership.</param>
-    /// <param name="loggers">Class names of Akka loggers; null for the console.</param>
-    /// <param name="misbehave">Makes the replica Byzantine, for demonstrations; null for an honest one.</param>
-    /// <param name="wrap">Optionally wraps the opened store, for tests. The node disposes the wrapper.</param>
     /// <param name="cancellation">Cancels the start.</param>
-    /// <exception cref="SettingsException">A setting is invalid or does not fit the chain, or a port is in use.</exception>
-    /// <exception cref="StoreException">The data directory cannot be used.</exception>
+    /// <exception cref="HotStuffException">A setting does not fit, a port is in use, or the data directory is unusable.</exception>
     public static Task<ReplicaNode> StartAsync(
+        NodeSettings settings,
+        Genesis genesis,
+        ReplicaSigner signer,
+        IStateMachine stateMachine,
+        CancellationToken cancellation = default) =>
+        StartAsync(settings, genesis, signer, stateMachine, loggers: null, cancellation: cancellation);
+
+    /// <summary>Also takes the class names of Akka loggers, a Byzantine behaviour, and a wrapper of the store.</summary>
+    internal static Task<ReplicaNode> StartAsync(
         NodeSettings settings,
         Genesis genesis,
         IReplicaSigner signer,
@@ -180,17 +190,13 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync() => await StopAsync();
 
-    /// <inheritdoc/>
-    public Task<NodeReport> ReportAsync(bool withDigest, CancellationToken cancellation) => _status.ReportAsync(withDigest, cancellation);
+    internal Task<NodeReport> ReportAsync(bool withDigest, CancellationToken cancellation) => _status.ReportAsync(withDigest, cancellation);
 
-    /// <inheritdoc/>
-    public Task<PeersSnapshot> PeersAsync(CancellationToken cancellation) => _status.PeersAsync(cancellation);
+    internal Task<PeersSnapshot> PeersAsync(CancellationToken cancellation) => _status.PeersAsync(cancellation);
 
-    /// <inheritdoc/>
-    public IReadOnlyList<BlockDescription> Blocks(int most) => BlockListing.Newest(_opened.Store, _actors.Record.Value, most);
+    internal IReadOnlyList<BlockDescription> Blocks(int most) => BlockListing.Newest(_opened.Store, _actors.Record.Value, most);
 
-    /// <inheritdoc/>
-    public long ClientDisconnects(ClientDisconnect reason) => _clientPort.Disconnects(reason);
+    internal long ClientDisconnects(ClientDisconnect reason) => _clientPort.Disconnects(reason);
 
     /// <inheritdoc/>
     public void Pause()
@@ -213,8 +219,17 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
     /// <exception cref="SettingsException">The port cannot be bound.</exception>
     public bool JoinOps() => _ops.Join(_actors.Feed);
 
-    /// <inheritdoc/>
-    public string? Propose(NextEpoch next) => _epochOperations.Propose(next, _actors.Consensus);
+    internal string? Propose(NextEpoch next) => _epochOperations.Propose(next, _actors.Consensus);
+
+    Task<NodeReport> IOperatedNode.ReportAsync(bool withDigest, CancellationToken cancellation) => ReportAsync(withDigest, cancellation);
+
+    Task<PeersSnapshot> IOperatedNode.PeersAsync(CancellationToken cancellation) => PeersAsync(cancellation);
+
+    IReadOnlyList<BlockDescription> IOperatedNode.Blocks(int most) => Blocks(most);
+
+    long IOperatedNode.ClientDisconnects(ClientDisconnect reason) => ClientDisconnects(reason);
+
+    string? IOperatedNode.Propose(NextEpoch next) => Propose(next);
 
     (NextEpoch Approved, string? NewKeyFile) IEpochNode.Approve(NextEpoch next, string file) => _epochOperations.Approve(next, file);
 

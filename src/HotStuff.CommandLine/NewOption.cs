@@ -89,7 +89,7 @@ internal static class NewOption
     /// <summary>A comma-separated subset of the allowed words, or "all". Has no default.</summary>
     public static Option<string[]> Several(string name, string description, params string[] allowed) => new(name)
     {
-        Description = $"{description}, separated by commas: {string.Join(", ", allowed)}; or all (the default)",
+        Description = $"{description}, separated by commas: {string.Join(", ", allowed)}; or all",
         HelpName = "LIST",
         CustomParser = result => ParseSeveral(result, name, allowed, "all"),
     };

@@ -1,10 +1,8 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
 /// <summary>Keys that may grant client rights. Immutable, compared by value.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ClientAuthorities : IEquatable<ClientAuthorities>
 {
     /// <summary>Maximum key count.</summary>

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
@@ -7,8 +6,7 @@ namespace HotStuff.Consensus;
 /// An action requested by the replica. Effects run in order, and each <see cref="Persist"/> must complete before later ones start.
 /// Combining votes or complaints and broadcasting <see cref="NextView"/> need not wait: they do not depend on the record.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Effect
+internal abstract record Effect
 {
     /// <summary>Write the safety record and the block atomically and durably.</summary>
     public sealed record Persist(SafetyRecord Record, Block? Block) : Effect;
@@ -136,8 +134,7 @@ public abstract record Effect
 }
 
 /// <summary>Cause of a view entry.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum EntryReason
+internal enum EntryReason
 {
     /// <summary>The node started in this view.</summary>
     Start,
@@ -153,8 +150,7 @@ public enum EntryReason
 }
 
 /// <summary>Replica timers, at most one of each kind.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum TimerKind
+internal enum TimerKind
 {
     /// <summary>View timeout.</summary>
     View,
@@ -197,5 +193,4 @@ public enum TimerKind
 }
 
 /// <summary>Timer identity. Epoch and view reveal stale ticks.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct TimerKey(TimerKind Kind, Epoch Epoch, View View);
+internal readonly record struct TimerKey(TimerKind Kind, Epoch Epoch, View View);

@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Two signed statements that no honest replica makes together, even across restarts. Verifiable with the genesis file.</summary>
 /// <param name="Culprit">Their signer.</param>
 /// <param name="View">Their view, or 0.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Evidence(ReplicaId Culprit, View View)
+internal abstract record Evidence(ReplicaId Culprit, View View)
 {
     /// <summary>The statements' epoch. Evidence of a key in two processes has none.</summary>
     internal Epoch? Epoch => this switch
@@ -23,16 +20,14 @@ public abstract record Evidence(ReplicaId Culprit, View View)
 /// <param name="Second">Conflicting proposal.</param>
 /// <param name="SecondSignature">Its signature.</param>
 /// <param name="Proposer">Their signer.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DoubleProposal(
+internal sealed record DoubleProposal(
     ReplicaId Proposer, VoteStatement First, Signature FirstSignature, VoteStatement Second, Signature SecondSignature)
     : Evidence(Proposer, First.View);
 
 /// <summary>Two votes for different blocks in one view and phase.</summary>
 /// <param name="First">Earlier vote.</param>
 /// <param name="Second">Conflicting vote.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DoubleVote(Vote First, Vote Second) : Evidence(First.From, First.Statement.View);
+internal sealed record DoubleVote(Vote First, Vote Second) : Evidence(First.From, First.Statement.View);
 
 /// <summary>
 /// Interleaved handshakes of two processes with one identity: the key is stolen, or the replica runs twice and will eventually equivocate.
@@ -41,5 +36,4 @@ public sealed record DoubleVote(Vote First, Vote Second) : Evidence(First.From, 
 /// <param name="Replica">Shared identity.</param>
 /// <param name="First">One process's instance number.</param>
 /// <param name="Second">The other's.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record DoubleProcess(ReplicaId Replica, UInt128 First, UInt128 Second) : Evidence(Replica, View.Genesis);
+internal sealed record DoubleProcess(ReplicaId Replica, UInt128 First, UInt128 Second) : Evidence(Replica, View.Genesis);

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Reason for rejecting an input. Rejections are normal: counted, never thrown.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Refusal
+internal enum Refusal
 {
     /// <summary>Not a protocol message.</summary>
     Malformed,

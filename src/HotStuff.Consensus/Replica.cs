@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
@@ -10,8 +9,7 @@ namespace HotStuff.Consensus;
 /// <remarks>
 /// This class only connects the parts of the protocol and passes each event to one of them. Start reading at <see cref="Algorithm"/>.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Replica
+internal sealed class Replica
 {
     // The paper's steps and variables.
     private readonly Algorithm _algorithm;

@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
 /// <summary>Input to a replica. Peer messages are <see cref="Verified{T}"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ReplicaEvent
+internal abstract record ReplicaEvent
 {
     /// <summary>Target epoch, since events may be in flight during a change; null for any.</summary>
     internal abstract Epoch? InEpoch { get; }

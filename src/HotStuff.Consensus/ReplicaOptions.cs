@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Protocol options. All but <see cref="Limits"/> are local.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReplicaOptions
+internal sealed record ReplicaOptions
 {
     /// <summary>Agreed limits.</summary>
     public ProtocolLimits Limits { get; init; } = new();
@@ -48,8 +45,7 @@ public sealed record ReplicaOptions
 /// <param name="LastCommitted">Last committed block; initially genesis.</param>
 /// <param name="Uncommitted">Blocks above it, by height.</param>
 /// <param name="Inquiry">Fresh recovery nonce; null trusts the record.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RecoveredState(SafetyRecord Record, Block LastCommitted, IReadOnlyList<Block> Uncommitted, UInt128? Inquiry = null)
+internal sealed record RecoveredState(SafetyRecord Record, Block LastCommitted, IReadOnlyList<Block> Uncommitted, UInt128? Inquiry = null)
 {
     /// <summary>
     /// Whether the store knows <see cref="Record"/> to be up to date. Otherwise <see cref="PacemakerSettings.RecoveryTimeout"/> applies.
@@ -87,8 +83,7 @@ public sealed record RecoveredState(SafetyRecord Record, Block LastCommitted, IR
 /// <param name="Bytes">Their bytes, within <see cref="MempoolBounds"/>.</param>
 /// <param name="Shares">Signature shares, up to <see cref="MaxShares"/>.</param>
 /// <param name="Orphans">Proposals lacking parents, up to four per proposer.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Holdings(int Blocks, int Commands, long Bytes, int Shares, int Orphans)
+internal readonly record struct Holdings(int Blocks, int Commands, long Bytes, int Shares, int Orphans)
 {
     /// <summary>Pending local commands, up to <see cref="ReplicaOptions.MempoolCommands"/>.</summary>
     public int OwnCommands { get; init; }
@@ -107,8 +102,7 @@ public readonly record struct Holdings(int Blocks, int Commands, long Bytes, int
 }
 
 /// <summary>Replica status for monitoring.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ProtocolStatus(
+internal sealed record ProtocolStatus(
     View View,
     ReplicaId Leader,
     Height Committed,

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Numerics;
 
 namespace HotStuff.Simulation;
@@ -7,8 +6,7 @@ namespace HotStuff.Simulation;
 /// The simulator's random generator: xoshiro256** (Blackman and Vigna, "Scrambled linear pseudorandom number generators", 2018), seeded by
 /// SplitMix64. Integer arithmetic makes it reproducible across machines and runtimes.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Dice
+internal sealed class Dice
 {
     private ulong _a;
     private ulong _b;

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -11,8 +10,7 @@ namespace HotStuff.Simulation;
 /// <param name="Signer">Its keys.</param>
 /// <param name="Replica">Its honest core, kept up to date.</param>
 /// <param name="Options">Its options.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ByzantineContext(
+internal sealed record ByzantineContext(
     Committee Committee, IProtocolRules Rules, ILeaderElection Leaders, IReplicaSigner Signer, Replica Replica, ReplicaOptions Options)
 {
     /// <summary>The context of a replica, with the validators, terms and keys of its own epoch.</summary>
@@ -25,8 +23,7 @@ public sealed record ByzantineContext(
 }
 
 /// <summary>Rewrites an honest replica's effects. Independent of the simulator, so real nodes can misbehave too.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IBehaviour
+internal interface IBehaviour
 {
     /// <summary>Number of protocol deviations.</summary>
     long Acts { get; }
@@ -41,5 +38,4 @@ public interface IBehaviour
 /// <summary>Delays a Byzantine effect. Stopping the replica cancels it.</summary>
 /// <param name="After">The non-negative delay.</param>
 /// <param name="Effect">The delayed effect.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Later(TimeSpan After, Effect Effect) : Effect;
+internal sealed record Later(TimeSpan After, Effect Effect) : Effect;

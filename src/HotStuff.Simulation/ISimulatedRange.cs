@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Progress of many simulations, readable while they run.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISimulatedRange
+internal interface ISimulatedRange
 {
     /// <summary>Total simulations.</summary>
     long Count { get; }

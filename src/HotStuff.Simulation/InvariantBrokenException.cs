@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Simulation;
 
 /// <summary>An invariant of docs/internals/protocol.md does not hold. The message starts with its name.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class InvariantBrokenException : Exception
+internal sealed class InvariantBrokenException : Exception
 {
     /// <summary>Reports an unnamed violation.</summary>
     public InvariantBrokenException()

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.Simulation.Model;
 using HotStuff.StateMachine;
@@ -10,8 +9,7 @@ namespace HotStuff.Simulation;
 /// Checks the invariants of docs/internals/protocol.md after every step and before every effect. The violating step throws
 /// <see cref="InvariantBrokenException"/>. Signatures and commits are remembered across restarts and disk losses.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Invariants
+internal sealed class Invariants
 {
     [ThreadStatic]
     private static Judges? s_judges;

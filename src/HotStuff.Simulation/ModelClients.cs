@@ -1,13 +1,11 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.Simulation;
 
 /// <summary>A simulated client session with <see cref="ModelScheme"/> signatures.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ModelClientSigner : IClientSigner
+internal sealed class ModelClientSigner : IClientSigner
 {
     private readonly byte[] _key = new byte[SegmentProof.KeySize];
 
@@ -36,8 +34,7 @@ public sealed class ModelClientSigner : IClientSigner
 }
 
 /// <summary>Verifies <see cref="ModelClientSigner"/> signatures.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ModelClientKeys : IClientKeys
+internal sealed class ModelClientKeys : IClientKeys
 {
     /// <inheritdoc/>
     public bool Verify(ReadOnlySpan<byte> sessionKey, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature) =>

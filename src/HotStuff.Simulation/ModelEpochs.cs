@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -9,8 +8,7 @@ namespace HotStuff.Simulation;
 /// Simulated changes of the committee's epoch. A configuration holds the protocol variant, members, an optional limit of commands per
 /// block, and approvals as <see cref="ModelScheme"/> certificates.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ModelEpochs(Committee committee) : IEpochChanges
+internal sealed class ModelEpochs(Committee committee) : IEpochChanges
 {
     private const int Head = 8 + 1 + 1;
 

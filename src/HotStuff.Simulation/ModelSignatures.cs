@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -9,8 +8,7 @@ namespace HotStuff.Simulation;
 /// Simulated signatures: 64-bit hashes of signer and statement that cost nanoseconds. They are forgeable, so simulated adversaries must
 /// refrain from forging them. Quorums, distinct signers and statements are checked as usual.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ModelScheme(Committee committee) : IQuorumScheme
+internal sealed class ModelScheme(Committee committee) : IQuorumScheme
 {
     private const int ShareSize = 8;
 
@@ -98,8 +96,7 @@ public sealed class ModelScheme(Committee committee) : IQuorumScheme
 }
 
 /// <summary>The keys of a simulated replica.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ModelSigner(ReplicaId replica) : IReplicaSigner
+internal sealed class ModelSigner(ReplicaId replica) : IReplicaSigner
 {
     /// <inheritdoc/>
     public ReplicaId Replica => replica;
@@ -112,8 +109,7 @@ public sealed class ModelSigner(ReplicaId replica) : IReplicaSigner
 }
 
 /// <summary>The identity keys of simulated replicas.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ModelIdentityKeys : IIdentityKeys
+internal sealed class ModelIdentityKeys : IIdentityKeys
 {
     /// <inheritdoc/>
     public bool Verify(ReplicaId replica, ReadOnlySpan<byte> message, Signature signature) =>

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
@@ -13,8 +12,7 @@ namespace HotStuff.Simulation;
 /// </param>
 /// <param name="FromNode">The sender's index in <see cref="SimulatedCluster.Replicas"/>.</param>
 /// <param name="ToNode">The receiver's index in <see cref="SimulatedCluster.Replicas"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Envelope(ReplicaId From, ReplicaId To, object Message, int FromNode, int ToNode)
+internal readonly record struct Envelope(ReplicaId From, ReplicaId To, object Message, int FromNode, int ToNode)
 {
     /// <summary>The actual request or response behind an <see cref="Effect.FetchBlocks"/>.</summary>
     internal Sync.SyncMessage? Sync { get; init; }
@@ -24,8 +22,7 @@ public readonly record struct Envelope(ReplicaId From, ReplicaId To, object Mess
 /// A deterministic, single-threaded cluster in virtual time. Replicas, verifiers and state machines are real; network, timers and disks are
 /// simulated.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SimulatedCluster
+internal sealed class SimulatedCluster
 {
     // A limit on the messages in flight, far above the load of any healthy cluster.
     private const int MaxInFlight = 100_000;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -6,8 +5,7 @@ namespace HotStuff.Simulation;
 /// <summary>
 /// A simulated write-ahead log. <see cref="Persist"/> fsyncs all writes. A power failure may lose unsynced writes, newest first.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SimulatedDisk(ChainId chain)
+internal sealed class SimulatedDisk(ChainId chain)
 {
     private readonly Block _genesis = Block.Genesis(chain);
     private readonly Dictionary<BlockId, Block> _blocks = [];

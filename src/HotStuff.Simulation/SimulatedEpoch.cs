@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -9,8 +8,7 @@ namespace HotStuff.Simulation;
 /// <param name="Rules">The protocol variant.</param>
 /// <param name="Leaders">The leader election.</param>
 /// <param name="Verifier">Shared, because verification is independent of the receiver.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SimulatedEpoch(Committee Committee, IProtocolRules Rules, ILeaderElection Leaders, MessageVerifier Verifier)
+internal sealed record SimulatedEpoch(Committee Committee, IProtocolRules Rules, ILeaderElection Leaders, MessageVerifier Verifier)
 {
     internal ProtocolLimits Limits { get; init; } = new();
 }

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.Simulation;
 
 /// <summary>The keys of a simulated committee.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SimulatedKeys(Committee Committee, IReadOnlyList<IReplicaSigner> Signers, Func<MessageVerifier> CreateVerifier)
+internal sealed record SimulatedKeys(Committee Committee, IReadOnlyList<IReplicaSigner> Signers, Func<MessageVerifier> CreateVerifier)
 {
     // How many verified shares a verifier remembers. This is enough for a simulation; a node's default covers minutes of full load.
     private const int RememberedShares = 256;

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Simulation;
 
 /// <content>The effect interpreter.</content>
-public sealed partial class SimulatedReplica
+internal sealed partial class SimulatedReplica
 {
     private void Interpret(Effect effect)
     {

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Simulation;
 
 /// <content>The two queues of a node: verified messages wait in its mailbox, and effects wait for its disk.</content>
-public sealed partial class SimulatedReplica
+internal sealed partial class SimulatedReplica
 {
     /// <summary>Handles a verified message after its wait in the mailbox, unless the epoch has changed meanwhile.</summary>
     private void Enqueue(ReplicaEvent verified)

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.Signer;
 using HotStuff.StateMachine;
@@ -7,8 +6,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Simulation;
 
 /// <summary>Runs a replica against a simulated network, disk and clock.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class SimulatedReplica
+internal sealed partial class SimulatedReplica
 {
     /// <summary>The rate of an accurate <see cref="Clock"/>.</summary>
     public const int RightClock = 1000;

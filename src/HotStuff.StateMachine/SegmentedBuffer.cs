@@ -1,11 +1,9 @@
 using System.Buffers;
-using System.ComponentModel;
 
 namespace HotStuff.StateMachine;
 
 /// <summary>A buffer for large snapshots, which grows without copying.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SegmentedBuffer : IBufferWriter<byte>
+internal sealed class SegmentedBuffer : IBufferWriter<byte>
 {
     // Most uses write little, and each few large arrays cause a full garbage collection.
     private const int FirstSegmentBytes = 32 * 1024;

@@ -1,13 +1,11 @@
 using System.Buffers;
-using System.ComponentModel;
 using System.Security.Cryptography;
 using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
 
 /// <summary>Streaming SHA-256 of a snapshot: the simplest sound <see cref="IStateMachine.Digest"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SnapshotDigest
+internal static class SnapshotDigest
 {
     /// <summary>The digest of the bytes that <paramref name="snapshot"/> writes.</summary>
     public static Digest Of(Action<IBufferWriter<byte>> snapshot)

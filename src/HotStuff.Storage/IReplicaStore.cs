@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
 /// <summary>Storage for the <see cref="SafetyRecord"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISafetyStore
+internal interface ISafetyStore
 {
     /// <summary>Loads the last record; null if none.</summary>
     /// <exception cref="StoreException">Unreadable or of another chain. The node must not sign.</exception>
@@ -13,8 +11,7 @@ public interface ISafetyStore
 }
 
 /// <summary>Block storage. Reads may run concurrently with writes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IBlockStore
+internal interface IBlockStore
 {
     /// <summary>Finds a block; null if absent.</summary>
     Block? Find(BlockId id);
@@ -52,8 +49,7 @@ public interface IBlockStore
 }
 
 /// <summary>Storage for evidence of protocol violations.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IEvidenceStore
+internal interface IEvidenceStore
 {
     /// <summary>Maximum entries per culprit and epoch. <see cref="DoubleProcess"/> has its own count, which a restart resets.</summary>
     const int MaxPerReplica = 100;
@@ -69,8 +65,7 @@ public interface IEvidenceStore
 }
 
 /// <summary>A replica's stores, combined for atomic writes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IReplicaStore : ISafetyStore, IBlockStore, IEvidenceStore, IDisposable
+internal interface IReplicaStore : ISafetyStore, IBlockStore, IEvidenceStore, IDisposable
 {
     /// <summary>The proofs of all known epoch changes, starting with the one that ended epoch 0.</summary>
     IReadOnlyList<Handover> Handovers => [];
@@ -113,8 +108,7 @@ public interface IReplicaStore : ISafetyStore, IBlockStore, IEvidenceStore, IDis
 }
 
 /// <summary>Durability level of writes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Durability
+internal enum Durability
 {
     /// <summary>Fsynced to disk: survives power loss.</summary>
     Fsync,
@@ -127,8 +121,7 @@ public enum Durability
 }
 
 /// <summary>A storage failure. The one-line message gives cause, location and remedy.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StoreException : HotStuffException
+internal sealed class StoreException : HotStuffException
 {
     /// <summary>With a message.</summary>
     public StoreException(string message)
@@ -159,8 +152,7 @@ public sealed class StoreException : HotStuffException
 }
 
 /// <summary>Opens stores by <see cref="Durability"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ReplicaStores
+internal static class ReplicaStores
 {
     /// <summary>Opens or creates a store, given any epoch's limits. <see cref="Durability.Memory"/> needs no directory.</summary>
     /// <exception cref="StoreException">The store cannot be opened, or belongs to another chain.</exception>

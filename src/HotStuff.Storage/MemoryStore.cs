@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
 /// <summary>Volatile store. Evicts the oldest committed blocks beyond a byte limit, but never the last. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MemoryStore : IReplicaStore
+internal sealed class MemoryStore : IReplicaStore
 {
     /// <summary>Default retention: 48 MiB.</summary>
     public const long DefaultRetainedBytes = 48L * 1024 * 1024;

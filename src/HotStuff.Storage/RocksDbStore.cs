@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
@@ -9,8 +8,7 @@ namespace HotStuff.Storage;
 /// Writes are atomic and share one log, so a crash loses only the latest ones. Commits remain a prefix, and a record keeps its block. With
 /// <see cref="Durability.Fsync"/>, everything up to the last <see cref="Persist"/> survives.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RocksDbStore : IReplicaStore
+internal sealed class RocksDbStore : IReplicaStore
 {
     private readonly RocksDatabase _database;
     private readonly ChainId _chain;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
@@ -12,8 +11,7 @@ namespace HotStuff.Storage;
 /// A statement is epoch (8), view (8), block (32), phase (1). A signature is length (2) and bytes.
 /// Later versions must not move tag, version or checksum.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SafetyRecordCodec
+internal static class SafetyRecordCodec
 {
     private const byte WithoutVotedBlock = 2;
     private const byte Version = 3;

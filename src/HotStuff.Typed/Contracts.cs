@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Typed;
 
 /// <summary>A record that may change the state. Its type name, without the namespace, identifies it and must never change.</summary>
@@ -22,7 +20,6 @@ public interface IUserRequest
 }
 
 /// <summary>The empty response of an <see cref="ICommand"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Nothing;
 
 /// <summary>The request that <see cref="TypedStateMachine.WhyDenied"/> receives when a client reads the change feed.</summary>

@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Client;
 
 /// <summary>A replica's self-reported, unverified status.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeStatus
 {
     /// <summary>The reporting replica.</summary>
@@ -55,7 +53,7 @@ public sealed record NodeStatus
     internal StateMachine.NamedRequest? Hung { get; init; }
 
     /// <summary>The unverified certificate of the replica's highest certified block.</summary>
-    public QuorumCertificate? HighestCertified { get; init; }
+    internal QuorumCertificate? HighestCertified { get; init; }
 
     /// <summary>The other validators of the replica's epoch that are connected and authenticated.</summary>
     public int PeersProven { get; init; }
@@ -133,12 +131,11 @@ public sealed record NodeStatus
     public int OpsMembers { get; init; }
 
     /// <summary>Resource usage.</summary>
-    public NodeResources Resources { get; init; } = new();
+    internal NodeResources Resources { get; init; } = new();
 }
 
 /// <summary>A node's resource usage since process start. CPU, memory and GC metrics cover the whole process.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeResources
+internal sealed record NodeResources
 {
     /// <summary>The user-mode part of <see cref="NodeStatus.CpuSeconds"/>, in seconds.</summary>
     public double CpuUserSeconds { get; init; }

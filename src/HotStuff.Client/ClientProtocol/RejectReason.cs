@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Client;
 
 /// <summary>Why a replica rejected commands.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum RejectReason
+internal enum RejectReason
 {
     /// <summary>Unknown to this version.</summary>
     Unknown = 0,

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Cluster.Tools.PublishSubscribe;
@@ -9,8 +8,7 @@ namespace HotStuff.Cluster;
 /// <summary>
 /// Exchanges feed frames by publish-subscribe in the management cluster. Any member can forge them, so they are for display only.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FeedExchange(int self, Func<int> replicas, IActorRef feed) : UntypedActor
+internal sealed class FeedExchange(int self, Func<int> replicas, IActorRef feed) : UntypedActor
 {
     private const string FramesTopic = "frames";
     private const string WatchersTopic = "watchers";

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Reflection;
 using System.Runtime.Serialization;
 using Akka.Actor;
@@ -12,8 +11,7 @@ namespace HotStuff.Cluster;
 /// Hyperion for untrusted management cluster messages. Hyperion allocates any claimed length and loads any named type. So a scan first
 /// checks that the bytes have the exact shape of a known message, with all lengths in bounds.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HyperionOpsSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+internal sealed class HyperionOpsSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     internal const int MaxBytes = 128 * 1024;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka.Actor;
 using Akka.Cluster;
 using Member = Akka.Cluster.Member;
@@ -83,8 +82,7 @@ internal sealed class OpsMembers(OpsMembers.Listing listing) : UntypedActor
 /// <param name="Status"><c>joining</c>, <c>weaklyup</c>, <c>up</c>, <c>leaving</c>, <c>exiting</c> or <c>down</c>.</param>
 /// <param name="IsReachable">Whether its heartbeats arrive.</param>
 /// <param name="Version">The version of its binary.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OpsMember(string Address, IReadOnlyList<string> Roles, string Status, bool IsReachable, string Version)
+internal sealed record OpsMember(string Address, IReadOnlyList<string> Roles, string Status, bool IsReachable, string Version)
 {
     /// <summary>Whether <paramref name="address"/> identifies the member: the whole address, or <c>host:port</c>.</summary>
     public bool IsAt(string address) => Address == address || Address.EndsWith($"@{address}", StringComparison.Ordinal);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka.Actor;
 using HotStuff.Crypto;
 using HotStuff.Transport;
@@ -6,8 +5,7 @@ using HotStuff.Transport;
 namespace HotStuff.Cluster;
 
 /// <summary>A standalone seed, which keeps the management cluster discoverable while replicas come and go.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class OpsSeed : IOpsMember, IAsyncDisposable
+internal sealed class OpsSeed : IOpsMember, IAsyncDisposable
 {
     /// <summary>The default port of a seed.</summary>
     public const int DefaultPort = 4053;

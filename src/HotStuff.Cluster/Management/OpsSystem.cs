@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Actor.Setup;
@@ -13,8 +12,7 @@ namespace HotStuff.Cluster;
 /// The management cluster: an Akka.Cluster of all nodes, for operators and dashboards. Any member can down any other, so consensus never
 /// depends on membership.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class OpsSystem
+internal sealed class OpsSystem
 {
     /// <summary>The system's name, part of every address.</summary>
     public const string Name = "ops";
@@ -180,8 +178,7 @@ public sealed class OpsSystem
 }
 
 /// <summary>A process in the management cluster, with or without a replica. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IOpsMember
+internal interface IOpsMember
 {
     /// <summary>The management cluster membership; null while not a member.</summary>
     OpsSystem? Ops { get; }

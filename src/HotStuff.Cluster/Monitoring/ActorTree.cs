@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Akka.Actor;
 
 namespace HotStuff.Cluster;
 
 /// <summary>Lists a system's actors. It may miss concurrent starts and stops.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ActorTree
+internal static class ActorTree
 {
     // A path does not always tell the role: peers address the crypto actor as /user/replica.
     private static readonly Dictionary<Type, string> Roles = new()

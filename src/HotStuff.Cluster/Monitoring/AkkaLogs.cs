@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using Akka.Actor;
 using Akka.Event;
 
 namespace HotStuff.Cluster;
 
 /// <summary>Controls an actor system's logging.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class AkkaLogs
+internal static class AkkaLogs
 {
     private static readonly TimeSpan DrainBound = TimeSpan.FromSeconds(2);
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 
@@ -7,8 +6,7 @@ namespace HotStuff.Cluster;
 /// <summary>Publishes items to watchers. A slow watcher loses its oldest items and delays no others. Thread-safe.</summary>
 /// <param name="remembered">Recent items kept for new watchers, 0 or more.</param>
 /// <param name="backlog">Queue limit per watcher, 1 or more; raised to <paramref name="remembered"/> if lower.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Broadcast<T>(int remembered, int backlog = 1024)
+internal sealed class Broadcast<T>(int remembered, int backlog = 1024)
 {
     private readonly Lock _lock = new();
     private readonly Queue<T> _latest = new();

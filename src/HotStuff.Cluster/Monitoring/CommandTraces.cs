@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Diagnostics;
 using System.Security.Cryptography;
 using HotStuff.Client;
@@ -14,8 +13,7 @@ namespace HotStuff.Cluster;
 /// commands, and a collector can join their spans without context propagation. A client can choose numbers that are sampled, so the spans
 /// per second are limited too.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CommandTraces
+internal sealed class CommandTraces
 {
     /// <summary>The name of the ActivitySource.</summary>
     public const string SourceName = Tracing.SourceName;

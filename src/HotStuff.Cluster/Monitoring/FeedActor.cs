@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Akka.Actor;
 
 namespace HotStuff.Cluster;
 
 /// <summary>Produces ten live feed frames per second while any node has a viewer, and announces local viewers to the other nodes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FeedActor(ClusterFeed feed, IActorRef consensus) : UntypedActor, IWithTimers
+internal sealed class FeedActor(ClusterFeed feed, IActorRef consensus) : UntypedActor, IWithTimers
 {
     internal static readonly TimeSpan FrameInterval = TimeSpan.FromMilliseconds(100);
 
@@ -103,8 +101,7 @@ public sealed class FeedActor(ClusterFeed feed, IActorRef consensus) : UntypedAc
 /// <summary>
 /// The live feed of all replicas. They produce frames only while some node has a viewer. A slow viewer loses frames and delays no others.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterFeed
+internal sealed class ClusterFeed
 {
     private readonly Broadcast<FeedFrame> _frames = new(remembered: 0, backlog: 256);
 

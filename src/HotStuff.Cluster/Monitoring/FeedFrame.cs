@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
@@ -7,8 +6,7 @@ namespace HotStuff.Cluster;
 /// A replica's recent activity and current state, for the live page. Its plain values map directly to JSON. It is unsigned and for display
 /// only.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FeedFrame
+internal sealed record FeedFrame
 {
     /// <summary>Limit of occurrences per frame. Rare ones are preferred; dropped ones count as <see cref="Omitted"/>.</summary>
     public const int MaxOccurrences = 64;
@@ -86,8 +84,7 @@ public sealed record FeedFrame
 /// <param name="Height">The block's height; null: not known.</param>
 /// <param name="Count">The number of commands; 0 if there are none.</param>
 /// <param name="Phase">The phase of a vote or certificate in camel case where the protocol has several; otherwise null.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record FeedOccurrence(
+internal sealed record FeedOccurrence(
     double At,
     string Kind,
     long View,

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Text.Json;
 using HotStuff.Consensus;
 
@@ -10,8 +9,7 @@ namespace HotStuff.Cluster;
 /// failed one. Not thread-safe: the <see cref="ConsensusActor"/> or a simulated replica owns it. Times are as in
 /// <see cref="FeedFrame.At"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FeedRecorder(ReplicaId replica)
+internal sealed class FeedRecorder(ReplicaId replica)
 {
     private const int Kept = FeedFrame.MaxOccurrences / 2;
 

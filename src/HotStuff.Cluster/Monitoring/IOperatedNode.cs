@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Collections.ObjectModel;
-using System.ComponentModel;
 using Akka.Actor;
 using HotStuff.Client;
 using HotStuff.Cluster.Clients;
@@ -14,8 +13,7 @@ namespace HotStuff.Cluster;
 /// The only interface through which operator commands, the live page and dashboards access a running node. No operation can make the
 /// replica break its signing rules. Thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IOperatedNode : IOpsMember
+internal interface IOperatedNode : IOpsMember
 {
     /// <summary>This replica's id.</summary>
     ReplicaId Self { get; }
@@ -24,17 +22,17 @@ public interface IOperatedNode : IOpsMember
     Genesis Genesis { get; }
 
     /// <summary>The current epoch's configuration.</summary>
-    EpochConfiguration Configuration => EpochConfiguration.Of(Genesis);
+    EpochConfiguration Configuration { get; }
 
     /// <summary>The owners' names in the current epoch.</summary>
-    internal OwnerNames Owners => Genesis.NamesIn(Configuration);
+    OwnerNames Owners { get; }
 
     /// <summary>This replica's validator entry. A follower's entry comes from the next epoch, or the last one that included it.</summary>
-    Validator Description => Configuration.Find(Self)!;
+    Validator Description { get; }
 
     /// <summary>Proposes the next epoch. Once f+1 current validators have approved it, its new validators may follow the chain.</summary>
     /// <returns>Why the epoch cannot begin yet, in one line; null if the proposal was submitted.</returns>
-    string? Propose(NextEpoch next) => "this node cannot change the epoch";
+    string? Propose(NextEpoch next);
 
     /// <summary>The node's counters.</summary>
     NodeCounters Counters { get; }
@@ -52,22 +50,22 @@ public interface IOperatedNode : IOpsMember
     bool IsPaused { get; }
 
     /// <summary>Why the replica waits for its signer process, in one line; null if it is not waiting or has no signer process.</summary>
-    string? SignerProblem => null;
+    string? SignerProblem { get; }
 
     /// <summary>Null for an in-memory store.</summary>
-    internal string? DataDirectory => null;
+    string? DataDirectory { get; }
 
     /// <summary>Null if the node keeps no archive.</summary>
-    internal ArchiveStatus? Archive => null;
+    ArchiveStatus? Archive { get; }
 
     /// <summary>The Unix time at which the node's owner last completed a backup; 0 if never.</summary>
-    internal long LastBackupSeconds => 0;
+    long LastBackupSeconds { get; }
 
     /// <summary>The replica's state and blocks; null if they cannot be inspected.</summary>
-    internal InspectedReplica? Inspected => null;
+    InspectedReplica? Inspected { get; }
 
     /// <summary>Expiry times of the certificates and grants in use.</summary>
-    internal ConcurrentDictionary<Expiring, Func<DateTimeOffset>> Expiries => [];
+    ConcurrentDictionary<Expiring, Func<DateTimeOffset>> Expiries { get; }
 
     /// <summary>Reports the replica's status. The optional digest costs a pass over the state.</summary>
     /// <exception cref="OperationCanceledException">The replica did not respond in time.</exception>
@@ -96,7 +94,7 @@ public interface IOperatedNode : IOpsMember
     void GiveUpView();
 
     /// <summary>The number of client connections that have ended for this reason.</summary>
-    long ClientDisconnects(ClientDisconnect reason) => 0;
+    long ClientDisconnects(ClientDisconnect reason);
 
     /// <summary>The maximum number of blocks that <see cref="Blocks"/> returns.</summary>
     const int MaxBlocks = 1000;
@@ -105,8 +103,7 @@ public interface IOperatedNode : IOpsMember
 /// <summary>A replica's status for operators.</summary>
 /// <param name="Status">The part that clients can see too.</param>
 /// <param name="Holdings">Sizes of its buffers of peer messages; null during start-up.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NodeReport(NodeStatus Status, Holdings? Holdings)
+internal sealed record NodeReport(NodeStatus Status, Holdings? Holdings)
 {
     /// <summary>The protocol's status; null during start-up.</summary>
     public ProtocolStatus? Protocol { get; init; }
@@ -138,8 +135,7 @@ public sealed record NodeReport(NodeStatus Status, Holdings? Holdings)
 }
 
 /// <summary>A block's state at one replica.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum BlockState
+internal enum BlockState
 {
     /// <summary>The block is stored.</summary>
     Proposed,
@@ -163,6 +159,5 @@ public enum BlockState
 /// <param name="Commands">Its command count.</param>
 /// <param name="Bytes">The size of its encoding.</param>
 /// <param name="State">Its state at this replica.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BlockDescription(
+internal sealed record BlockDescription(
     BlockId Id, BlockId Parent, Height Height, View View, ReplicaId Proposer, int Commands, int Bytes, BlockState State);

@@ -1,12 +1,10 @@
 using System.Collections.Concurrent;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
 /// <summary>Monitoring counters since the node started. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeCounters
+internal sealed class NodeCounters
 {
     private readonly long[] _refusals = new long[Enum.GetValues<Refusal>().Length];
     private readonly long[] _entries = new long[Enum.GetValues<EntryReason>().Length];

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics.Metrics;
 using HotStuff.Consensus;
 
@@ -8,8 +7,7 @@ namespace HotStuff.Cluster;
 /// Instruments of the meter <c>HotStuff</c> that record each event, labelled by <c>replica</c>. They do no work without a listener. See
 /// docs/reference/metrics.md.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class NodeInstruments
+internal static class NodeInstruments
 {
     /// <summary>The meter's name.</summary>
     public const string MeterName = "HotStuff";

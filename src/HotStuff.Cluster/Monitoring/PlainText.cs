@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Cluster;
 
 /// <summary>Sanitizes untrusted text for logs and terminals.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PlainText
+internal static class PlainText
 {
     /// <summary>Replaces control characters with spaces. Line breaks could forge log lines, and escapes could control a terminal.</summary>
     public static string Of(string text)

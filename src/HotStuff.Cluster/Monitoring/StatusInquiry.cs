@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
@@ -12,8 +11,7 @@ namespace HotStuff.Cluster;
 /// <param name="Id">The request id.</param>
 /// <param name="WithDigest">Whether to include the state digest, which costs a pass over the state.</param>
 /// <param name="WithEvidence">Whether to include the evidence itself, not only its count.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StatusInquiry(object Asker, long Id, bool WithDigest, bool WithEvidence = false) : IClientTraffic
+internal sealed record StatusInquiry(object Asker, long Id, bool WithDigest, bool WithEvidence = false) : IClientTraffic
 {
     /// <summary>The protocol's status.</summary>
     public ProtocolStatus? Replica { get; init; }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.StateMachine;
@@ -10,8 +9,7 @@ namespace HotStuff.Cluster;
 /// Stops the node when one of its actors stops. Actors stop only on an exception (see the guardian in consensus-locked.conf). An actor
 /// restarted with fresh state could contradict its earlier messages.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NodeWatch(Action<string> failed) : UntypedActor
+internal sealed class NodeWatch(Action<string> failed) : UntypedActor
 {
     private readonly Dictionary<string, string> _errors = new(StringComparer.Ordinal);
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Actor.Setup;
@@ -12,8 +11,7 @@ namespace HotStuff.Cluster;
 /// The actor system for consensus: Akka.Remote with static peers, hardened against Byzantine ones. It avoids Akka.Cluster, where any member
 /// can down any other.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ConsensusSystem
+internal static class ConsensusSystem
 {
     /// <summary>The system's name, part of every address.</summary>
     public const string Name = "hotstuff";

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
@@ -8,8 +7,7 @@ namespace HotStuff.Cluster;
 /// <summary>
 /// Logs one line when a peer connects or disconnects, and why it is not reachable. A message with an address list replaces the peers.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LinkLog(IEnumerable<Address> peers) : UntypedActor
+internal sealed class LinkLog(IEnumerable<Address> peers) : UntypedActor
 {
     // Each reason is logged once per outage. A peer can vary the reason, so their number is limited.
     private const int MaxReasons = 4;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka.Configuration;
 using HotStuff.Consensus;
 using HotStuff.Signer;
@@ -15,8 +14,7 @@ namespace HotStuff.Cluster;
 /// <param name="MailboxPeerBytes">Limit of peer bytes awaiting verification.</param>
 /// <param name="MailboxClientMessages">Limit of client messages in the consensus mailbox.</param>
 /// <param name="TestDelay">Simulated send latency in <see cref="SocketTransport"/>, for measurements.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConsensusSettings(
+internal sealed record ConsensusSettings(
     string? Host,
     string? BindHost,
     int Port,
@@ -35,8 +33,7 @@ public sealed record ConsensusSettings(
 }
 
 /// <summary>The transport between replicas. Both use the same wire format.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ReplicaTransport
+internal enum ReplicaTransport
 {
     /// <summary><see cref="SocketTransport"/>.</summary>
     Sockets,
@@ -51,8 +48,7 @@ public enum ReplicaTransport
 /// <param name="MaxConnections">Limit of concurrent connections.</param>
 /// <param name="MaxPendingCommands">Limit of accepted, unanswered commands.</param>
 /// <param name="MaxPendingBytes">Limit of the total bytes of accepted, unanswered commands.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record GatewaySettings(string? Host, int Port, int MaxConnections, int MaxPendingCommands, long MaxPendingBytes);
+internal sealed record GatewaySettings(string? Host, int Port, int MaxConnections, int MaxPendingCommands, long MaxPendingBytes);
 
 /// <summary>Settings of the management cluster.</summary>
 /// <param name="Enabled">Whether this node is a member.</param>
@@ -61,8 +57,7 @@ public sealed record GatewaySettings(string? Host, int Port, int MaxConnections,
 /// <param name="Port">The port; 0: the genesis file's.</param>
 /// <param name="Seeds">host:port of the members to join; none: the first two validators of the genesis file.</param>
 /// <param name="LeaveTimeout">How long a clean leave may take.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OpsSettings(bool Enabled, string? Host, string? BindHost, int Port, IReadOnlyList<string> Seeds, TimeSpan LeaveTimeout)
+internal sealed record OpsSettings(bool Enabled, string? Host, string? BindHost, int Port, IReadOnlyList<string> Seeds, TimeSpan LeaveTimeout)
 {
     /// <summary>A file with a secret that all members know; null: members authenticate each other by their replicas' keys alone.</summary>
     public string? SecretFile { get; init; }
@@ -77,8 +72,7 @@ public sealed record OpsSettings(bool Enabled, string? Host, string? BindHost, i
 /// <param name="Port">The port; 0: the genesis file's.</param>
 /// <param name="Gateway">Whether the port also accepts commands.</param>
 /// <param name="TokenFile">A file with the token for the gateway and for remote callers; null: the gateway generates one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HttpSettings(bool Enabled, string Host, int Port, bool Gateway, string? TokenFile)
+internal sealed record HttpSettings(bool Enabled, string Host, int Port, bool Gateway, string? TokenFile)
 {
     /// <summary>The node's certificate in PEM, for HTTPS; null: HTTP.</summary>
     public string? CertificateFile { get; init; }
@@ -103,8 +97,7 @@ public sealed record HttpSettings(bool Enabled, string Host, int Port, bool Gate
 /// <param name="TrustedCertificatesFile">
 /// Certificates in PEM, one of which must have signed a caller's certificate; null: callers need no certificate.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CommandSettings(
+internal sealed record CommandSettings(
     bool Enabled,
     string Host,
     int Port,
@@ -116,23 +109,20 @@ public sealed record CommandSettings(
 /// <summary>Size limits of this replica's proposals, within the chain's limits.</summary>
 /// <param name="MaxCommands">Maximum commands per block; <see cref="int.MaxValue"/> when not limited here.</param>
 /// <param name="MaxBytes">Maximum payload bytes per block; <see cref="int.MaxValue"/> when not limited here.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BatchSettings(int MaxCommands, int MaxBytes);
+internal sealed record BatchSettings(int MaxCommands, int MaxBytes);
 
 /// <summary>Memory limits.</summary>
 /// <param name="MempoolCommands">Commands waiting to be proposed.</param>
 /// <param name="MempoolBytes">Bytes of commands waiting to be proposed.</param>
 /// <param name="UncommittedBlocks">Blocks that are not committed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BoundsSettings(int MempoolCommands, long MempoolBytes, int UncommittedBlocks);
+internal sealed record BoundsSettings(int MempoolCommands, long MempoolBytes, int UncommittedBlocks);
 
 /// <summary>Limits for fetching and serving blocks.</summary>
 /// <param name="MaxResponseBytes">Maximum bytes of blocks in one response; never more than <see cref="WireLimits.MaxBlocksBytes"/>.</param>
 /// <param name="RequestTimeout">The wait before asking another replica.</param>
 /// <param name="MaxBlocks">Limit of blocks in one fetch.</param>
 /// <param name="ParallelRequests">Limit of concurrent range or snapshot requests.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SyncSettings(int MaxResponseBytes, TimeSpan RequestTimeout, int MaxBlocks, int ParallelRequests = 4)
+internal sealed record SyncSettings(int MaxResponseBytes, TimeSpan RequestTimeout, int MaxBlocks, int ParallelRequests = 4)
 {
     private const int MinResponseBytes = 32 * 1024;
 
@@ -150,8 +140,7 @@ public sealed record SyncSettings(int MaxResponseBytes, TimeSpan RequestTimeout,
 /// <summary>Where the state's entries are stored.</summary>
 /// <param name="IsOnDisk">Whether the entries are on disk instead of in memory.</param>
 /// <param name="CacheBytes">Size of the cache for data read from disk.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StateSettings(bool IsOnDisk = false, long CacheBytes = 512 * 1024 * 1024)
+internal sealed record StateSettings(bool IsOnDisk = false, long CacheBytes = 512 * 1024 * 1024)
 {
     /// <summary>Lets a test crash the process at a write of the state.</summary>
     internal Action<StateStore.StatePoint>? Passes { get; init; }
@@ -169,15 +158,13 @@ public sealed record StateSettings(bool IsOnDisk = false, long CacheBytes = 512 
 /// <param name="Path">The file; null: the console.</param>
 /// <param name="MaxBytes">The size at which the file is rotated.</param>
 /// <param name="MaxFiles">Files to keep, including the current one.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LogFileSettings(string? Path = null, long MaxBytes = long.MaxValue, int MaxFiles = 1);
+internal sealed record LogFileSettings(string? Path = null, long MaxBytes = long.MaxValue, int MaxFiles = 1);
 
 /// <summary>Settings of command tracing.</summary>
 /// <param name="Enabled">Whether the replica creates spans.</param>
 /// <param name="Sample">The fraction of client batches to trace, 0 to 1.</param>
 /// <param name="Endpoint">Where spans are sent, by OTLP over HTTP; null: nowhere.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TracesSettings(bool Enabled, double Sample, Uri? Endpoint)
+internal sealed record TracesSettings(bool Enabled, double Sample, Uri? Endpoint)
 {
     /// <summary>The limit for sampled batches, and separately for the traces of clients.</summary>
     internal int MaxSpansPerSecond { get; init; } = 1000;

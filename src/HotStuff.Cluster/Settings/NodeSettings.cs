@@ -14,14 +14,105 @@ public sealed record NodeSettings
 {
     private const string AnyProtocol = "any";
 
-    /// <summary>The genesis file.</summary>
-    public required string GenesisFile { get; init; }
+    internal NodeSettings(Config config, SettingsReader read)
+    {
+        GenesisFile = read.File("genesis-file");
+        Protocol = read.OneOf("protocol", [.. ProtocolRules.Names, AnyProtocol]) is var protocol and not AnyProtocol ? protocol : null;
+        KeyFile = read.File("key-file");
+        Signer = ReadSigner(read);
+        NextEpochFile = read.OptionalFile("next-epoch-file");
+        MovedTo = ReadMovedTo(read);
+        DataDirectory = read.File("data-directory");
+        Machine = read.OneOf("machine", "auto", "kv", "events") is var machine and not "auto" ? machine : null;
+        ArchiveDirectory = read.OptionalFile("archive-directory");
+        BackupKeys = read.PublicKeys("backup-keys");
+        RecordFile = read.OptionalFile("record-file");
+        RehearsalFile = read.OptionalFile("rehearsal-file");
+        OfflineFile = read.OptionalFile("offline-file");
+        HungReadTimeout = read.Duration("hung-read-timeout", "1 s", "1 h");
+        WarmUp = read.Duration("warm-up", "0 ms", "10 m");
+        Durability = Enum.Parse<Durability>(read.OneOf("durability", "fsync", "os", "memory"), ignoreCase: true);
+        State = StateSettings.Of(read.OneOf("state.store", "memory", "disk", "auto"), read.Bytes("state.cache", "8 MiB", "1024 GiB"));
+        LogLevel = read.OneOf("log-level", "debug", "info", "warning", "error", "off");
+        LogFile = new LogFileSettings(
+            read.OptionalFile("log-file.path"),
+            read.OptionalBytes("log-file.max-bytes", "4 KiB", "1024 GiB") ?? long.MaxValue,
+            read.Number("log-file.max-files", 1, 1000));
+        Transport = Enum.Parse<ReplicaTransport>(read.OneOf("transport", "sockets", "dotnetty"), ignoreCase: true);
+        Tls = ReadTls(read);
+        Pacemaker = ReadPacemaker(read);
+        ViewsInTimeout = read.Number("view-timeout.views", 0, 100);
+        SpreadAbove = read.OptionalBytes("spread-above", "1 KiB", "16 GiB") ?? 0;
+        Batch = new BatchSettings(
+            read.OptionalNumber("batch.max-commands", 1, 1_000_000) ?? int.MaxValue,
+            (int)(read.OptionalBytes("batch.max-bytes", "1 KiB", "16 MiB") ?? int.MaxValue));
+        Bounds = new BoundsSettings(
+            read.Number("bounds.mempool-commands", 1, 10_000_000),
+            read.Bytes("bounds.mempool-bytes", "64 KiB", "16 GiB"),
+            read.Number("bounds.uncommitted-blocks", 16, 1_000_000));
+        Sync = new SyncSettings(
+            (int)read.Bytes("sync.max-response-bytes", "1 KiB", "64 MiB"),
+            read.Duration("sync.request-timeout", "10 ms", "1 m"),
+            read.Number("sync.max-blocks", 1, 1_000_000),
+            read.Number("sync.parallel-requests", 1, 64));
+        Consensus = new ConsensusSettings(
+            read.OptionalHost("consensus.host"),
+            read.OptionalHost("consensus.bind-host"),
+            read.Number("consensus.port", 0, 65_535),
+            read.Number("consensus.max-connections", 16, 100_000),
+            read.Bytes("consensus.max-queued-bytes", "1 MiB", "1 GiB"),
+            read.Number("consensus.mailbox.max-peer-messages", 100, 1_000_000),
+            read.Bytes("consensus.mailbox.max-peer-bytes", "32 MiB", "16 GiB"),
+            read.Number("consensus.mailbox.max-client-messages", 1, 1_000_000),
+            ReadTestDelay(read))
+        {
+            TestBandwidth = read.OptionalBytes("consensus.test-bandwidth", "1 KiB", "16 GiB") ?? 0,
+            TestPlaces = ReadTestPlaces(read),
+        };
+        Gateway = new GatewaySettings(
+            read.OptionalHost("gateway.host"),
+            read.Number("gateway.port", 0, 65_535),
+            read.Number("gateway.max-connections", 1, 100_000),
+            read.Number("gateway.max-pending-commands", 1, 10_000_000),
+            read.Bytes("gateway.max-pending-bytes", "64 KiB", "16 GiB"));
+        Ops = ReadOps(read);
+        Http = new HttpSettings(
+            read.Switch("http.enabled"),
+            read.Host("http.host"),
+            read.Number("http.port", 0, 65_535),
+            read.Switch("http.gateway"),
+            read.OptionalFile("http.token-file"))
+        {
+            CertificateFile = read.OptionalFile("http.certificate-file"),
+            CertificateKeyFile = read.OptionalFile("http.certificate-key-file"),
+            ClientKeyFile = read.OptionalFile("http.client-key-file"),
+            GrantFile = read.OptionalFile("http.grant-file"),
+        };
+        Commands = new CommandSettings(
+            read.Switch("commands.enabled"),
+            read.Host("commands.host"),
+            read.Number("commands.port", 0, 65_535),
+            read.OptionalFile("commands.token-file"),
+            read.OptionalFile("commands.certificate-file"),
+            read.OptionalFile("commands.certificate-key-file"),
+            read.OptionalFile("commands.trusted-certificates-file"));
+        Traces = new TracesSettings(
+            read.Switch("traces.enabled"), read.Fraction("traces.sample"), read.OptionalWebAddress("traces.endpoint"))
+        {
+            MaxSpansPerSecond = read.Number("traces.max-spans-per-second", 8, 100_000),
+        };
+        Akka = ReadAkka(config);
+        Source = config;
+    }
 
-    /// <summary>The variant that the genesis file must name, one of <see cref="ProtocolRules.Names"/>; null for any.</summary>
-    public required string? Protocol { get; init; }
+    /// <summary>The genesis file.</summary>
+    public string GenesisFile { get; init; }
+
+    /// <summary>The variant that the genesis file must name, such as <c>hotstuff2</c>; null for any.</summary>
+    public string? Protocol { get; init; }
 
     /// <summary>The file with this replica's private keys.</summary>
-    public required string KeyFile { get; init; }
+    public string KeyFile { get; init; }
 
     /// <summary>The file of the epoch in which this replica is to become a validator; null when it is one already.</summary>
     public string? NextEpochFile { get; init; }
@@ -30,7 +121,7 @@ public sealed record NodeSettings
     public string? MovedTo { get; init; }
 
     /// <summary>Where blocks and the safety record are kept.</summary>
-    public required string DataDirectory { get; init; }
+    public string DataDirectory { get; init; }
 
     /// <summary>The built-in state machine of <c>hotstuff node</c>; null: that of the data directory.</summary>
     internal string? Machine { get; init; }
@@ -39,7 +130,7 @@ public sealed record NodeSettings
     internal string? ArchiveDirectory { get; init; }
 
     /// <summary>The public keys that may read backups from this replica, besides those of the replicas.</summary>
-    internal IReadOnlyList<string> BackupKeys { get; init; } = [];
+    internal IReadOnlyList<string> BackupKeys { get; init; }
 
     /// <summary>The file that the replica's steps are written to, for <c>hotstuff replay</c>; null: none.</summary>
     public string? RecordFile { get; init; }
@@ -62,61 +153,61 @@ public sealed record NodeSettings
     internal TimeSpan WarmUp { get; init; }
 
     /// <summary>The durability of writes.</summary>
-    public required Durability Durability { get; init; }
+    internal Durability Durability { get; init; }
 
     /// <summary>Where the state's entries are stored.</summary>
-    public StateSettings State { get; init; } = new();
+    internal StateSettings State { get; init; }
 
     /// <summary>The minimum log level: <c>debug</c>, <c>info</c>, <c>warning</c>, <c>error</c> or <c>off</c>.</summary>
-    public required string LogLevel { get; init; }
+    public string LogLevel { get; init; }
 
     /// <summary>The file that the log goes to.</summary>
-    public LogFileSettings LogFile { get; init; } = new();
+    internal LogFileSettings LogFile { get; init; }
 
     /// <summary>The transport between replicas, unless the <c>akka</c> section names another.</summary>
-    public required ReplicaTransport Transport { get; init; }
+    internal ReplicaTransport Transport { get; init; }
 
     /// <summary>Which connections with replicas and clients are encrypted.</summary>
     public TlsMode Tls { get; init; }
 
     /// <summary>View timeouts and related delays.</summary>
-    public required PacemakerSettings Pacemaker { get; init; }
+    internal PacemakerSettings Pacemaker { get; init; }
 
     /// <summary>Size limits of this replica's proposals.</summary>
-    public required BatchSettings Batch { get; init; }
+    internal BatchSettings Batch { get; init; }
 
     /// <summary>Memory limits.</summary>
-    public required BoundsSettings Bounds { get; init; }
+    internal BoundsSettings Bounds { get; init; }
 
     /// <summary>Limits for fetching and serving blocks.</summary>
-    public required SyncSettings Sync { get; init; }
+    internal SyncSettings Sync { get; init; }
 
     /// <summary>The port for peers.</summary>
-    public required ConsensusSettings Consensus { get; init; }
+    internal ConsensusSettings Consensus { get; init; }
 
     /// <summary>The port for clients.</summary>
-    public required GatewaySettings Gateway { get; init; }
+    internal GatewaySettings Gateway { get; init; }
 
     /// <summary>The management cluster.</summary>
-    public required OpsSettings Ops { get; init; }
+    internal OpsSettings Ops { get; init; }
 
     /// <summary>The port for browsers, dashboards and HTTP clients.</summary>
-    public required HttpSettings Http { get; init; }
+    internal HttpSettings Http { get; init; }
 
     /// <summary>The port for operator commands.</summary>
-    public required CommandSettings Commands { get; init; }
+    internal CommandSettings Commands { get; init; }
 
     /// <summary>Command tracing.</summary>
-    public required TracesSettings Traces { get; init; }
+    internal TracesSettings Traces { get; init; }
 
     /// <summary>The <c>akka</c> section, which overrides settings of the consensus system; may be empty.</summary>
-    public required Config Akka { get; init; }
+    public Config Akka { get; init; }
 
     /// <summary>The configuration from which the settings were read, with the keys that are not settings.</summary>
-    internal Config Source { get; init; } = Config.Empty;
+    internal Config Source { get; init; }
 
     /// <summary>The signer process that has this replica's keys.</summary>
-    internal SignerSettings Signer { get; init; } = new(null, null);
+    internal SignerSettings Signer { get; init; }
 
     /// <summary>How long a read may run before <see cref="ExitAfterHungRead"/> is called.</summary>
     internal TimeSpan HungReadTimeout { get; init; }
@@ -135,10 +226,10 @@ public sealed record NodeSettings
     /// As <see cref="NodeConfiguration.Load(string, System.Collections.IDictionary, IReadOnlyDictionary{string, string})"/> returns it.
     /// </param>
     /// <exception cref="SettingsException">A value is invalid. The message names the key, the value and the allowed ones.</exception>
-    public static NodeSettings From(Config config) => From(config, new SettingsReader(config));
+    public static NodeSettings From(Config config) => new(config, new SettingsReader(config));
 
     /// <summary>The options of the replica's protocol on a chain with these limits.</summary>
-    public ReplicaOptions ReplicaOptions(ProtocolLimits limits) => new()
+    internal ReplicaOptions ReplicaOptions(ProtocolLimits limits) => new()
     {
         Limits = limits,
         Pacemaker = Pacemaker,
@@ -147,97 +238,6 @@ public sealed record NodeSettings
         MempoolCommands = Bounds.MempoolCommands,
         MempoolBytes = Bounds.MempoolBytes,
         UncommittedBlocks = Bounds.UncommittedBlocks,
-    };
-
-    internal static NodeSettings From(Config config, SettingsReader read) => new()
-    {
-        GenesisFile = read.File("genesis-file"),
-        Protocol = read.OneOf("protocol", [.. ProtocolRules.Names, AnyProtocol]) is var protocol and not AnyProtocol ? protocol : null,
-        KeyFile = read.File("key-file"),
-        Signer = ReadSigner(read),
-        NextEpochFile = read.OptionalFile("next-epoch-file"),
-        MovedTo = ReadMovedTo(read),
-        DataDirectory = read.File("data-directory"),
-        Machine = read.OneOf("machine", "auto", "kv", "events") is var machine and not "auto" ? machine : null,
-        ArchiveDirectory = read.OptionalFile("archive-directory"),
-        BackupKeys = read.PublicKeys("backup-keys"),
-        RecordFile = read.OptionalFile("record-file"),
-        RehearsalFile = read.OptionalFile("rehearsal-file"),
-        OfflineFile = read.OptionalFile("offline-file"),
-        HungReadTimeout = read.Duration("hung-read-timeout", "1 s", "1 h"),
-        WarmUp = read.Duration("warm-up", "0 ms", "10 m"),
-        Durability = Enum.Parse<Durability>(read.OneOf("durability", "fsync", "os", "memory"), ignoreCase: true),
-        State = StateSettings.Of(read.OneOf("state.store", "memory", "disk", "auto"), read.Bytes("state.cache", "8 MiB", "1024 GiB")),
-        LogLevel = read.OneOf("log-level", "debug", "info", "warning", "error", "off"),
-        LogFile = new LogFileSettings(
-            read.OptionalFile("log-file.path"),
-            read.OptionalBytes("log-file.max-bytes", "4 KiB", "1024 GiB") ?? long.MaxValue,
-            read.Number("log-file.max-files", 1, 1000)),
-        Transport = Enum.Parse<ReplicaTransport>(read.OneOf("transport", "sockets", "dotnetty"), ignoreCase: true),
-        Tls = ReadTls(read),
-        Pacemaker = ReadPacemaker(read),
-        ViewsInTimeout = read.Number("view-timeout.views", 0, 100),
-        SpreadAbove = read.OptionalBytes("spread-above", "1 KiB", "16 GiB") ?? 0,
-        Batch = new BatchSettings(
-            read.OptionalNumber("batch.max-commands", 1, 1_000_000) ?? int.MaxValue,
-            (int)(read.OptionalBytes("batch.max-bytes", "1 KiB", "16 MiB") ?? int.MaxValue)),
-        Bounds = new BoundsSettings(
-            read.Number("bounds.mempool-commands", 1, 10_000_000),
-            read.Bytes("bounds.mempool-bytes", "64 KiB", "16 GiB"),
-            read.Number("bounds.uncommitted-blocks", 16, 1_000_000)),
-        Sync = new SyncSettings(
-            (int)read.Bytes("sync.max-response-bytes", "1 KiB", "64 MiB"),
-            read.Duration("sync.request-timeout", "10 ms", "1 m"),
-            read.Number("sync.max-blocks", 1, 1_000_000),
-            read.Number("sync.parallel-requests", 1, 64)),
-        Consensus = new ConsensusSettings(
-            read.OptionalHost("consensus.host"),
-            read.OptionalHost("consensus.bind-host"),
-            read.Number("consensus.port", 0, 65_535),
-            read.Number("consensus.max-connections", 16, 100_000),
-            read.Bytes("consensus.max-queued-bytes", "1 MiB", "1 GiB"),
-            read.Number("consensus.mailbox.max-peer-messages", 100, 1_000_000),
-            read.Bytes("consensus.mailbox.max-peer-bytes", "32 MiB", "16 GiB"),
-            read.Number("consensus.mailbox.max-client-messages", 1, 1_000_000),
-            ReadTestDelay(read))
-        {
-            TestBandwidth = read.OptionalBytes("consensus.test-bandwidth", "1 KiB", "16 GiB") ?? 0,
-            TestPlaces = ReadTestPlaces(read),
-        },
-        Gateway = new GatewaySettings(
-            read.OptionalHost("gateway.host"),
-            read.Number("gateway.port", 0, 65_535),
-            read.Number("gateway.max-connections", 1, 100_000),
-            read.Number("gateway.max-pending-commands", 1, 10_000_000),
-            read.Bytes("gateway.max-pending-bytes", "64 KiB", "16 GiB")),
-        Ops = ReadOps(read),
-        Http = new HttpSettings(
-            read.Switch("http.enabled"),
-            read.Host("http.host"),
-            read.Number("http.port", 0, 65_535),
-            read.Switch("http.gateway"),
-            read.OptionalFile("http.token-file"))
-        {
-            CertificateFile = read.OptionalFile("http.certificate-file"),
-            CertificateKeyFile = read.OptionalFile("http.certificate-key-file"),
-            ClientKeyFile = read.OptionalFile("http.client-key-file"),
-            GrantFile = read.OptionalFile("http.grant-file"),
-        },
-        Commands = new CommandSettings(
-            read.Switch("commands.enabled"),
-            read.Host("commands.host"),
-            read.Number("commands.port", 0, 65_535),
-            read.OptionalFile("commands.token-file"),
-            read.OptionalFile("commands.certificate-file"),
-            read.OptionalFile("commands.certificate-key-file"),
-            read.OptionalFile("commands.trusted-certificates-file")),
-        Traces = new TracesSettings(
-            read.Switch("traces.enabled"), read.Fraction("traces.sample"), read.OptionalWebAddress("traces.endpoint"))
-        {
-            MaxSpansPerSecond = read.Number("traces.max-spans-per-second", 8, 100_000),
-        },
-        Akka = ReadAkka(config),
-        Source = config,
     };
 
     private static string? ReadMovedTo(SettingsReader read)

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net.Sockets;
 
 namespace HotStuff.Cluster;
@@ -6,8 +5,7 @@ namespace HotStuff.Cluster;
 /// <summary>
 /// A node's configuration is invalid. The one-line message names the key, its value and the allowed values. The process exits with code 2.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SettingsException : HotStuffException
+internal sealed class SettingsException : HotStuffException
 {
     /// <summary>Creates the exception.</summary>
     public SettingsException(string message)
@@ -23,8 +21,7 @@ public sealed class SettingsException : HotStuffException
 }
 
 /// <summary>Describes a failure to listen on an address.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ListenProblem
+internal static class ListenProblem
 {
     /// <summary>Creates a one-line error that names the key to change: the section's port or its <paramref name="hostKey"/>.</summary>
     public static SettingsException Of(string section, string hostKey, string host, int port, SocketException cause)

@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
 /// <summary>Result of adding a share.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Collected
+internal enum Collected
 {
     /// <summary>Counted, without a new quorum.</summary>
     Counted,
@@ -27,8 +25,7 @@ public enum Collected
 /// Collects one share per signer and step. Retains each signer's latest <paramref name="stepsPerSigner"/> steps, so a Byzantine replica
 /// evicts only its own shares.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ShareCollector<TStatement>(int quorum, int stepsPerSigner, Func<TStatement, Step> stepOf)
+internal sealed class ShareCollector<TStatement>(int quorum, int stepsPerSigner, Func<TStatement, Step> stepOf)
     where TStatement : struct, IEquatable<TStatement>
 {
     private readonly Dictionary<ReplicaId, SortedList<Step, TStatement>> _bySigner = [];

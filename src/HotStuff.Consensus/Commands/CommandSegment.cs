@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 
 namespace HotStuff.Consensus;
 
 /// <summary>Identity of a client batch. Clients never reuse sequence numbers.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SegmentKey(ClientId Client, long FirstSequence, int Count)
+internal readonly record struct SegmentKey(ClientId Client, long FirstSequence, int Count)
 {
     /// <summary>
     /// A hash code that resists hash flooding like <see cref="ClientId.GetHashCode"/>, since a client also chooses its sequence numbers.
@@ -22,8 +20,7 @@ public readonly record struct SegmentKey(ClientId Client, long FirstSequence, in
 /// Encoding, big-endian: client (16 bytes), first sequence (8), count (4), body length (4), body. The body holds each command's length
 /// (LEB128, at most 5 bytes) and bytes. Signed batches set the count's highest bit and have a <see cref="SegmentProof"/> before the body.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CommandSegment
+internal sealed class CommandSegment
 {
     /// <summary>Bytes before proof and body.</summary>
     public const int HeaderSize = ClientId.Size + 8 + 4 + 4;

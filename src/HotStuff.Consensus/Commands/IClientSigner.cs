@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>A client session's key.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IClientSigner
+internal interface IClientSigner
 {
     /// <summary>The session's identifier, bound to <see cref="PublicKey"/>.</summary>
     ClientId Client { get; }

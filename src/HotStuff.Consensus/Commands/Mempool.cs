@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
@@ -8,8 +7,7 @@ namespace HotStuff.Consensus;
 /// origin can displace another. Within an origin, clients share equally. Batches stay until committed, because their block may be
 /// abandoned.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Mempool
+internal sealed class Mempool
 {
     private const int RememberedCommits = 8_192;
 

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Mempool capacity by origin.</summary>
@@ -7,8 +5,7 @@ namespace HotStuff.Consensus;
 /// <param name="OwnBytes">Bytes of local clients.</param>
 /// <param name="PeerCommands">Commands per peer.</param>
 /// <param name="PeerBytes">Bytes per peer.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record MempoolBounds(int OwnCommands, long OwnBytes, int PeerCommands, long PeerBytes)
+internal sealed record MempoolBounds(int OwnCommands, long OwnBytes, int PeerCommands, long PeerBytes)
 {
     /// <summary>
     /// Divides a second budget, equal to the local capacity, among the peers. Each peer gets room for at least one block, since honest

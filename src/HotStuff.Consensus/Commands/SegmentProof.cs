@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>A client's authentication of a batch (<see cref="SignedBytes.Commands"/>).</summary>
@@ -7,8 +5,7 @@ namespace HotStuff.Consensus;
 /// <param name="ValidUntil">Last height that may order the batch. Limits replays.</param>
 /// <param name="SessionKey">Public key bound to the client id (<see cref="ClientId.Of"/>).</param>
 /// <param name="Signature">The client's signature.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SegmentProof(Height ValidUntil, ReadOnlyMemory<byte> SessionKey, Signature Signature)
+internal readonly record struct SegmentProof(Height ValidUntil, ReadOnlyMemory<byte> SessionKey, Signature Signature)
 {
     /// <summary>Bytes of an Ed25519 public key.</summary>
     public const int KeySize = 32;

@@ -1,13 +1,11 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
 /// <summary>
 /// Reads untrusted canonical bytes without throwing or allocating. An overrun sets <see cref="Failed"/>; reads then return defaults.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct CanonicalReader
+internal ref struct CanonicalReader
 {
     private readonly ReadOnlySpan<byte> _buffer;
     private int _position;

@@ -1,13 +1,11 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
 /// <summary>
 /// Writes the injective encoding for hashing and signing: fixed-size big-endian integers, 32-byte digests, length-prefixed variable data.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public ref struct CanonicalWriter
+internal ref struct CanonicalWriter
 {
     private readonly Span<byte> _buffer;
     private int _position;

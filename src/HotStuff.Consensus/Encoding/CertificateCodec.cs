@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Standalone encoding of a <see cref="QuorumCertificate"/>.</summary>
 /// <remarks>
 /// Big-endian: tag "hotstuff/certificate/1", epoch (8), view (8), block (32), phase (1), signature length (2), signature.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CertificateCodec
+internal static class CertificateCodec
 {
     private const int FixedSize = 1 + 22 + 8 + 8 + Digest.Size + 1 + 2;
 

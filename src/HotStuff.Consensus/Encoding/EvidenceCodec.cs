@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Disk and wire encoding of <see cref="Evidence"/>.</summary>
@@ -8,8 +6,7 @@ namespace HotStuff.Consensus;
 /// Proposals and votes: twice epoch (8), view (8), block (32), phase (1), signature length (2), signature. Processes: two numbers (16
 /// each).
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class EvidenceCodec
+internal static class EvidenceCodec
 {
     private const byte Version = 1;
     private const int Statement = 8 + 8 + Digest.Size + 1 + 2;

@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>
 /// Encodes statements for signing. A domain tag, the chain id and, where applicable, the epoch prevent signature reuse in another context.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SignedBytes
+internal static class SignedBytes
 {
     // Above the longest statement, End, which has 159 bytes.
     private const int MaxSize = 192;

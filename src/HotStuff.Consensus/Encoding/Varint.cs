@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Lengths in LEB128: seven bits a byte, least significant first. Zero takes one byte.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Varint
+internal static class Varint
 {
     /// <summary>Maximum encoded bytes.</summary>
     public const int MaxSize = 5;

@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>
 /// The chain dropped blocks that this replica executed, through a <see cref="Salvage"/> or more than f Byzantine replicas.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AbandonedStateException : HotStuffException
+internal sealed class AbandonedStateException : HotStuffException
 {
     internal AbandonedStateException(Height executed, Epoch ended)
         : base(

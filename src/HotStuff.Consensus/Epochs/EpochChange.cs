@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>
@@ -7,8 +5,7 @@ namespace HotStuff.Consensus;
 /// which <c>HotStuff.Crypto</c> verifies.
 /// </summary>
 /// <remarks>It is the only batch in the closing block. Descendants are empty, so that no command is lost or executed twice.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class EpochChange
+internal static class EpochChange
 {
     /// <summary>Reserved client id, which cannot be derived from any key.</summary>
     public static ClientId Client => new(UInt128.MaxValue);

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Statement that an epoch's closing block was executed.</summary>
@@ -8,8 +6,7 @@ namespace HotStuff.Consensus;
 /// <param name="Closing">Closing block.</param>
 /// <param name="Opening">Next epoch's <see cref="Block.Opening"/>.</param>
 /// <param name="Change">Digest of the epoch change.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct EndStatement(Epoch Epoch, Height Height, BlockId Closing, BlockId Opening, Digest Change)
+internal readonly record struct EndStatement(Epoch Epoch, Height Height, BlockId Closing, BlockId Opening, Digest Change)
 {
     /// <summary>The statement for a committed closing block.</summary>
     public static EndStatement Of(ChainId chain, Block closing, CommandSegment change) =>
@@ -22,8 +19,7 @@ public readonly record struct EndStatement(Epoch Epoch, Height Height, BlockId C
 /// <summary>One replica's part of an end certificate.</summary>
 /// <param name="Statement">Signed statement.</param>
 /// <param name="Share">The partial signature over <see cref="SignedBytes.End"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EndShare(EndStatement Statement, SignatureShare Share) : ConsensusMessage
+internal sealed record EndShare(EndStatement Statement, SignatureShare Share) : ConsensusMessage
 {
     /// <inheritdoc/>
     public override ReplicaId From => Share.Signer;
@@ -39,8 +35,7 @@ public sealed record EndShare(EndStatement Statement, SignatureShare Share) : Co
 /// </summary>
 /// <param name="Statement">Signed statement.</param>
 /// <param name="Signature">Combined signature of n-f replicas.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EndCertificate(EndStatement Statement, Signature Signature)
+internal sealed record EndCertificate(EndStatement Statement, Signature Signature)
 {
     /// <summary>The epoch that ended.</summary>
     public Epoch Epoch => Statement.Epoch;
@@ -59,8 +54,7 @@ public sealed record EndCertificate(EndStatement Statement, Signature Signature)
 /// </summary>
 /// <param name="End">Old epoch's certificate.</param>
 /// <param name="Change">New configuration.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Handover(EndCertificate End, CommandSegment Change)
+internal sealed record Handover(EndCertificate End, CommandSegment Change)
 {
     /// <summary>Whether the certificate is about this change.</summary>
     public bool IsWhole => Change.BodyDigest == End.Statement.Change && EpochChange.IsChange(Change);
@@ -69,8 +63,7 @@ public sealed record Handover(EndCertificate End, CommandSegment Change)
 /// <summary>Tells a lagging replica how its epoch ended.</summary>
 /// <param name="Sender">Sender, irrelevant to validity.</param>
 /// <param name="Handover">The proof.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record EpochEnd(ReplicaId Sender, Handover Handover) : ConsensusMessage
+internal sealed record EpochEnd(ReplicaId Sender, Handover Handover) : ConsensusMessage
 {
     /// <inheritdoc/>
     public override ReplicaId From => Sender;

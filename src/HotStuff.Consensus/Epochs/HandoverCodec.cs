@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Disk and wire encoding of a <see cref="Handover"/>.</summary>
@@ -7,8 +5,7 @@ namespace HotStuff.Consensus;
 /// Big-endian: tag "hotstuff/handover", version (1 byte, 1), epoch (8), height (8), closing block (32), opening block (32), signature
 /// length (2), signature, encoded change. The change's digest is recomputed, so it always matches.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class HandoverCodec
+internal static class HandoverCodec
 {
     private const byte Version = 1;
 

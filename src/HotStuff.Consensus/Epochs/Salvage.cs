@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>
@@ -13,8 +11,7 @@ namespace HotStuff.Consensus;
 /// (<see cref="CertificateCodec"/>). An exact decision has the tag "hotstuff/restore/1". If the decision names restores, its tag ends in 2,
 /// and their count (2) and ascending floors (8 each) follow the view.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Salvage(View View, QuorumCertificate From)
+internal sealed record Salvage(View View, QuorumCertificate From)
 {
     /// <summary>The number of views that belong to one decision: more than replicas pass while the operators collect approvals.</summary>
     internal const int Views = 1_000_000;

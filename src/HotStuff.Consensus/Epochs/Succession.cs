@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>
 /// Keeps the proof of each epoch change (<see cref="Handover"/>), and answers messages of other epochs, which must not reach the
 /// <see cref="Replica"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Succession(ReplicaId self)
+internal sealed class Succession(ReplicaId self)
 {
     // The minimum time between two answers to one replica. It is shorter than the interval in which a replica repeats its message.
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20);

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>A protocol message between replicas.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record ConsensusMessage
+internal abstract record ConsensusMessage
 {
     /// <summary>Sender. Authentic once <see cref="Verified{T}"/>, except for the self-certifying <see cref="NextView"/>.</summary>
     public abstract ReplicaId From { get; }
@@ -35,8 +32,7 @@ internal enum MessageType
 /// <param name="Block">Proposed block.</param>
 /// <param name="EntryCertificate">Previous view's TC, if needed.</param>
 /// <param name="Signature">The proposer's signature over <see cref="SignedBytes.Proposal"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Proposal(Block Block, TimeoutCertificate? EntryCertificate, Signature Signature) : ConsensusMessage
+internal sealed record Proposal(Block Block, TimeoutCertificate? EntryCertificate, Signature Signature) : ConsensusMessage
 {
     /// <inheritdoc/>
     public override ReplicaId From => Block.Proposer;
@@ -53,8 +49,7 @@ public sealed record Proposal(Block Block, TimeoutCertificate? EntryCertificate,
 /// <summary>A replica's vote.</summary>
 /// <param name="Statement">Signed statement.</param>
 /// <param name="Share">The partial signature over <see cref="SignedBytes.Vote"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Vote(VoteStatement Statement, SignatureShare Share) : ConsensusMessage
+internal sealed record Vote(VoteStatement Statement, SignatureShare Share) : ConsensusMessage
 {
     /// <inheritdoc/>
     public override ReplicaId From => Share.Signer;
@@ -71,8 +66,7 @@ public sealed record Vote(VoteStatement Statement, SignatureShare Share) : Conse
 /// <param name="HighQc">Sender's highest QC.</param>
 /// <param name="EntryCertificate">Previous view's TC, unless <paramref name="HighQc"/> opened the view.</param>
 /// <param name="LastVote">Sender's last vote, to rebuild a crashed collector's QC.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Complaint(
+internal sealed record Complaint(
     ComplaintStatement Statement,
     SignatureShare Share,
     QuorumCertificate HighQc,
@@ -95,8 +89,7 @@ public sealed record Complaint(
 /// <param name="Sender">Sender, irrelevant to validity.</param>
 /// <param name="HighQc">Highest QC.</param>
 /// <param name="TimeoutCertificate">Highest TC, if it opens a later view or a takeover.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record NextView(ReplicaId Sender, QuorumCertificate HighQc, TimeoutCertificate? TimeoutCertificate) : ConsensusMessage
+internal sealed record NextView(ReplicaId Sender, QuorumCertificate HighQc, TimeoutCertificate? TimeoutCertificate) : ConsensusMessage
 {
     /// <inheritdoc/>
     public override ReplicaId From => Sender;

@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Recovery request: a starting replica asks for its latest signatures and the highest certificates.</summary>
 /// <param name="Sender">Requester.</param>
 /// <param name="Number">Per-start nonce, which exposes stale responses.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Inquiry(ReplicaId Sender, UInt128 Number) : ConsensusMessage
+internal sealed record Inquiry(ReplicaId Sender, UInt128 Number) : ConsensusMessage
 {
     /// <inheritdoc/>
     public override ReplicaId From => Sender;
@@ -32,8 +29,7 @@ public sealed record Inquiry(ReplicaId Sender, UInt128 Number) : ConsensusMessag
 /// <param name="Held">Requester's signatures.</param>
 /// <param name="HighQc">Responder's highest QC.</param>
 /// <param name="HighTc">Responder's highest TC.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Recollection(
+internal sealed record Recollection(
     ReplicaId Sender, UInt128 Number, HeldSignatures Held, QuorumCertificate HighQc, TimeoutCertificate? HighTc) : ConsensusMessage
 {
     /// <inheritdoc/>
@@ -55,17 +51,14 @@ public sealed record Recollection(
 /// <param name="Vote">Highest vote, if any.</param>
 /// <param name="Complaint">Highest complaint, if any.</param>
 /// <param name="Proposal">Highest proposal, if any.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HeldSignatures(ReplicaId Signer, Vote? Vote, SignedComplaint? Complaint, SignedProposal? Proposal);
+internal sealed record HeldSignatures(ReplicaId Signer, Vote? Vote, SignedComplaint? Complaint, SignedProposal? Proposal);
 
 /// <summary>A complaint without attachments.</summary>
 /// <param name="Statement">Abandoned view.</param>
 /// <param name="Share">The signature over <see cref="SignedBytes.Complaint"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SignedComplaint(ComplaintStatement Statement, SignatureShare Share);
+internal sealed record SignedComplaint(ComplaintStatement Statement, SignatureShare Share);
 
 /// <summary>A proposal without its block.</summary>
 /// <param name="Statement">Proposed block; the phase is meaningless.</param>
 /// <param name="Signature">The signature over <see cref="SignedBytes.Proposal"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SignedProposal(VoteStatement Statement, Signature Signature);
+internal sealed record SignedProposal(VoteStatement Statement, Signature Signature);

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>A replica's last vote, sent to the new leader after a timeout in the one-round protocol.</summary>
@@ -7,8 +5,7 @@ namespace HotStuff.Consensus;
 /// <param name="Signed">The status.</param>
 /// <param name="EntryCertificate">Previous view's TC.</param>
 /// <param name="Complaint">Complaint about the previous view, kept for the sender's recovery (<see cref="HeldSignatures"/>).</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ViewStatus(View View, SignedStatus Signed, TimeoutCertificate EntryCertificate, SignedComplaint Complaint)
+internal sealed record ViewStatus(View View, SignedStatus Signed, TimeoutCertificate EntryCertificate, SignedComplaint Complaint)
     : ConsensusMessage
 {
     /// <inheritdoc/>
@@ -24,22 +21,19 @@ public sealed record ViewStatus(View View, SignedStatus Signed, TimeoutCertifica
 /// <param name="Signer">Promising replica.</param>
 /// <param name="Last">Voted block; null before the epoch's first vote.</param>
 /// <param name="Signature">The identity signature over <see cref="SignedBytes.Status"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SignedStatus(ReplicaId Signer, VotedBlock? Last, Signature Signature);
+internal sealed record SignedStatus(ReplicaId Signer, VotedBlock? Last, Signature Signature);
 
 /// <summary>A voted block with its proposer's signature, so voters cannot invent one.</summary>
 /// <param name="View">The block's view.</param>
 /// <param name="Block">The block.</param>
 /// <param name="Proposer">Its proposer.</param>
 /// <param name="Signature">The leader's signature over <see cref="SignedBytes.Proposal"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record VotedBlock(View View, BlockId Block, ReplicaId Proposer, Signature Signature);
+internal sealed record VotedBlock(View View, BlockId Block, ReplicaId Proposer, Signature Signature);
 
 /// <summary>An earlier proposal, forwarded because it may be committed and its proposer down.</summary>
 /// <param name="Sender">Sender, irrelevant to validity.</param>
 /// <param name="Proposal">The proposal.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ForwardedProposal(ReplicaId Sender, Proposal Proposal) : ConsensusMessage
+internal sealed record ForwardedProposal(ReplicaId Sender, Proposal Proposal) : ConsensusMessage
 {
     /// <inheritdoc/>
     public override ReplicaId From => Sender;

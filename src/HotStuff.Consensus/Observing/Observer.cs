@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
 /// <summary>Summarizes a replica's activity for the live page and simulator traces.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Observer
+internal sealed class Observer
 {
     private Step _lock;
 

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Kinds of replica activity.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum OccurrenceKind
+internal enum OccurrenceKind
 {
     /// <summary>Entered a view by QC.</summary>
     Entered,
@@ -64,8 +61,7 @@ public enum OccurrenceKind
 /// <param name="Height">Block height; 0 if unknown.</param>
 /// <param name="Count">Proposed or committed commands, otherwise 0.</param>
 /// <param name="Phase">Vote or certificate phase, otherwise generic.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Occurrence(
+internal readonly record struct Occurrence(
     OccurrenceKind Kind,
     View View,
     ReplicaId? Other = null,

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>
@@ -11,8 +9,7 @@ namespace HotStuff.Consensus;
 /// The view number determines those rotations. If each replica counted them itself, the counts would differ, and no quorum would wait the
 /// full timeout in the same view.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FailedLeaders
+internal sealed class FailedLeaders
 {
     private const int Part = 8;
     private const int Many = Part * Part;

@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
 /// <summary>Derives a view's leader deterministically from the certificate that opens it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ILeaderElection
+internal interface ILeaderElection
 {
     /// <summary>Name in genesis file and command line.</summary>
     string Name { get; }
@@ -31,8 +29,7 @@ public interface ILeaderElection
 }
 
 /// <summary>Replica v mod n leads view v.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RoundRobin(Committee committee) : ILeaderElection
+internal sealed class RoundRobin(Committee committee) : ILeaderElection
 {
     /// <inheritdoc/>
     public string Name => ElectionName;
@@ -53,8 +50,7 @@ public sealed class RoundRobin(Committee committee) : ILeaderElection
 }
 
 /// <summary>Registry of leader elections.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class LeaderElections
+internal static class LeaderElections
 {
     /// <summary>Default election for new chains.</summary>
     public const string Default = "shuffled";

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Tracks the current view, its timeout and the recipients of complaints.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Pacemaker(Committee committee, ILeaderElection leaders, PacemakerSettings settings)
+internal sealed class Pacemaker(Committee committee, ILeaderElection leaders, PacemakerSettings settings)
 {
     /// <summary>The number of blocks after a start for which the longer start timeout applies, while the JIT compiler warms up.</summary>
     public const int BlocksOfStart = 100;

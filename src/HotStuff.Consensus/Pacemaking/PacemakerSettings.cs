@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Local pacemaker durations. Differences between replicas affect only performance.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PacemakerSettings
+internal sealed record PacemakerSettings
 {
     /// <summary>View timeout without back-off. Positive.</summary>
     public TimeSpan BaseTimeout { get; init; } = TimeSpan.FromMilliseconds(250);

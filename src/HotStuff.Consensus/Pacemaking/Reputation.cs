@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
@@ -7,8 +6,7 @@ namespace HotStuff.Consensus;
 /// <param name="Replica">Excluded replica.</param>
 /// <param name="Until">Last excluded view. Views opened by a TC are exempt.</param>
 /// <param name="Failures">Failures since its last block, 1 to <see cref="Reputation.MaxFailures"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Suspension(ReplicaId Replica, View Until, byte Failures);
+internal readonly record struct Suspension(ReplicaId Replica, View Until, byte Failures);
 
 /// <summary>
 /// Round robin without recently failed leaders. Follows Carousel (Cohen et al., arXiv 2110.00960), but needs no signer list, which
@@ -25,8 +23,7 @@ public readonly record struct Suspension(ReplicaId Replica, View Until, byte Fai
 /// because highest blocks may then differ. This preserves liveness.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Reputation(Committee committee) : ILeaderElection
+internal sealed class Reputation(Committee committee) : ILeaderElection
 {
     /// <summary>First exclusion length, in views per committee member.</summary>
     public const int BaseViews = 32;

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Security.Cryptography;
 
 namespace HotStuff.Consensus;
@@ -16,8 +15,7 @@ namespace HotStuff.Consensus;
 /// not apply to deputies, because highest blocks may differ after a timeout.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Shuffled(Committee committee) : ILeaderElection
+internal sealed class Shuffled(Committee committee) : ILeaderElection
 {
     /// <summary>Shortest exclusion, in views per committee member.</summary>
     public const int BaseViews = 128;

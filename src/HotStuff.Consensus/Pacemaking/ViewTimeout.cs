@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>View timeout with exponential back-off.</summary>
@@ -10,8 +8,7 @@ namespace HotStuff.Consensus;
 /// <param name="Base">Duration without back-off.</param>
 /// <param name="Cap">Maximum duration.</param>
 /// <param name="Steps">Timeouts minus committed blocks, never negative.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ViewTimeout(TimeSpan Base, TimeSpan Cap, int Steps = 0)
+internal readonly record struct ViewTimeout(TimeSpan Base, TimeSpan Cap, int Steps = 0)
 {
     /// <summary>Growth factor per step.</summary>
     public const double Growth = 1.5;

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Basic HotStuff (paper, algorithm 2): prepare, pre-commit and commit in one view.</summary>
@@ -15,8 +13,7 @@ namespace HotStuff.Consensus;
 /// 5. So w extends b: a contradiction.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BasicRules : IProtocolRules
+internal sealed class BasicRules : IProtocolRules
 {
     /// <inheritdoc/>
     public string Name => "basic";

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Chained HotStuff (paper, algorithm 3): one vote per view; each QC advances its ancestors' phases.</summary>
@@ -16,8 +14,7 @@ namespace HotStuff.Consensus;
 /// 5. So w extends b: a contradiction.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ChainedRules : IProtocolRules
+internal sealed class ChainedRules : IProtocolRules
 {
     /// <inheritdoc/>
     public string Name => "chained";

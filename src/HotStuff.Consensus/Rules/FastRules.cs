@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>
@@ -10,8 +8,7 @@ namespace HotStuff.Consensus;
 /// Votes are broadcast, so each replica forms the QC. There is no lock. Instead, after a timeout each replica sends the new leader its
 /// status, which names the block that it last voted for. <see cref="StatusCertificate"/> has the safety argument.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class FastRules : IProtocolRules
+internal sealed class FastRules : IProtocolRules
 {
     /// <inheritdoc/>
     public string Name => "fast";

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Pipelined HotStuff-2 (Malkhi and Nayak, ePrint 2023/397): two certified blocks of consecutive views commit the first.</summary>
@@ -13,8 +11,7 @@ namespace HotStuff.Consensus;
 /// 4. So w extends b: a contradiction.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HotStuff2Rules : IProtocolRules
+internal sealed class HotStuff2Rules : IProtocolRules
 {
     /// <inheritdoc/>
     public string Name => "hotstuff2";

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>A variant's voting, locking and commit rules, as pure functions. Variants share everything else.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IProtocolRules
+internal interface IProtocolRules
 {
     /// <summary>Name in genesis file and command line.</summary>
     string Name { get; }
@@ -35,8 +32,7 @@ public interface IProtocolRules
 }
 
 /// <summary>Queries on a variant's phases.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PhaseExtensions
+internal static class PhaseExtensions
 {
     /// <summary>Next phase; null after the last or an unknown one.</summary>
     public static Phase? PhaseAfter(this IProtocolRules rules, Phase phase)

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Registry of protocol variants.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ProtocolRules
+internal static class ProtocolRules
 {
     private static readonly Dictionary<string, Func<IProtocolRules>> ByName = new(StringComparer.Ordinal)
     {

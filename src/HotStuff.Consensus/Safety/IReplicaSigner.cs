@@ -1,13 +1,10 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>
 /// A replica's deterministic signer. Stateful signers return <see cref="Signature.None"/> for conflicting statements, which are then not
 /// sent.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IReplicaSigner
+internal interface IReplicaSigner
 {
     /// <summary>Key owner.</summary>
     ReplicaId Replica { get; }

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>State that prevents equivocation. Must be durable before dependent signatures are sent (<see cref="SafetyRules"/>).</summary>
@@ -13,8 +11,7 @@ namespace HotStuff.Consensus;
 /// <param name="Floor">
 /// Highest view of possibly lost signatures, or 0. Proposals, votes and the voted blocks' justifies must be above it.
 /// </param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SafetyRecord(
+internal sealed record SafetyRecord(
     Epoch Epoch,
     Vote? LastVote,
     VoteStatement? LastProposal,

@@ -4,7 +4,7 @@ namespace HotStuff.Consensus;
 /// Leaders never propose twice in a view, even across crashes. A proposal therefore awaits the disk, unless an earlier write reserved its
 /// view. After a crash, reservations count as used.
 /// </content>
-public sealed partial class SafetyRules
+internal sealed partial class SafetyRules
 {
     /// <summary>The record without its unused reservation; null if none.</summary>
     internal SafetyRecord? WithoutReservation =>

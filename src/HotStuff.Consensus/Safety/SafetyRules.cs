@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
@@ -19,8 +18,7 @@ namespace HotStuff.Consensus;
 /// <see cref="HotStuff2Rules"/>, <see cref="BasicRules"/>.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class SafetyRules(Committee committee, IProtocolRules rules, IReplicaSigner signer, SafetyRecord record)
+internal sealed partial class SafetyRules(Committee committee, IProtocolRules rules, IReplicaSigner signer, SafetyRecord record)
 {
     private View? _lowestJustifyView;
 

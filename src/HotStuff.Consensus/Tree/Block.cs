@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Security.Cryptography;
 
 namespace HotStuff.Consensus;
@@ -11,8 +10,7 @@ namespace HotStuff.Consensus;
 /// signature), payload digest (32), payload length (4), payload. The header ends before the payload length. The payload digest is
 /// <see cref="Payload.DigestOfBatches"/> in version 3, and <see cref="Payload.DigestOfBytes"/> before.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Block
+internal sealed class Block
 {
     /// <summary>Maximum bytes excluding payload and time.</summary>
     public const int MaxOverhead = FixedHeader + (byte.MaxValue * SuspensionSize) + Signature.MaxSize + 4;

@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
 /// <summary>The last committed block and its descendants.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BlockTree
+internal sealed class BlockTree
 {
     private readonly Dictionary<BlockId, Node> _nodes = [];
     private int _nonEmpty;

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>A voting round within a view.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Phase : byte
+internal enum Phase : byte
 {
     /// <summary>The only phase of the pipelined variants (paper, algorithm 3).</summary>
     Generic = 0,
@@ -23,8 +20,7 @@ public enum Phase : byte
 }
 
 /// <summary>A view and phase, ordered by view first. Replicas vote once per step.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Step(View View, Phase Phase) : IComparable<Step>
+internal readonly record struct Step(View View, Phase Phase) : IComparable<Step>
 {
     /// <summary>The least step after this one.</summary>
     public Step Next => this with { Phase = Phase + 1 };
@@ -49,8 +45,7 @@ public readonly record struct Step(View View, Phase Phase) : IComparable<Step>
 }
 
 /// <summary>Signed content of a vote.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct VoteStatement(Epoch Epoch, View View, BlockId Block, Phase Phase)
+internal readonly record struct VoteStatement(Epoch Epoch, View View, BlockId Block, Phase Phase)
 {
     /// <summary>View and phase.</summary>
     public Step Step => new(View, Phase);
@@ -60,8 +55,7 @@ public readonly record struct VoteStatement(Epoch Epoch, View View, BlockId Bloc
 }
 
 /// <summary>Signed content of a complaint.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ComplaintStatement(Epoch Epoch, View View)
+internal readonly record struct ComplaintStatement(Epoch Epoch, View View)
 {
     /// <inheritdoc/>
     public override string ToString() => View.ToString();
@@ -70,8 +64,7 @@ public readonly record struct ComplaintStatement(Epoch Epoch, View View)
 /// <summary>QC: a quorum's votes for one block in one step.</summary>
 /// <param name="Statement">Signed statement.</param>
 /// <param name="Signature">Combined signature of n-f replicas.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record QuorumCertificate(VoteStatement Statement, Signature Signature)
+internal sealed record QuorumCertificate(VoteStatement Statement, Signature Signature)
 {
     /// <summary>The votes' view.</summary>
     public View View => Statement.View;
@@ -89,8 +82,7 @@ public sealed record QuorumCertificate(VoteStatement Statement, Signature Signat
 /// <summary>TC: a quorum's complaints about one view.</summary>
 /// <param name="Statement">Signed statement.</param>
 /// <param name="Signature">Combined signature of n-f replicas.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TimeoutCertificate(ComplaintStatement Statement, Signature Signature)
+internal sealed record TimeoutCertificate(ComplaintStatement Statement, Signature Signature)
 {
     /// <summary>Abandoned view.</summary>
     public View View => Statement.View;

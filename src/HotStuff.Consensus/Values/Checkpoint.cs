@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Signed content of a checkpoint.</summary>
@@ -7,8 +5,7 @@ namespace HotStuff.Consensus;
 /// <param name="Height">Last included block's height, at least 1.</param>
 /// <param name="Block">That block.</param>
 /// <param name="Snapshot">Manifest digest, covering all bytes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct CheckpointStatement(Epoch Epoch, Height Height, BlockId Block, Digest Snapshot)
+internal readonly record struct CheckpointStatement(Epoch Epoch, Height Height, BlockId Block, Digest Snapshot)
 {
     /// <inheritdoc/>
     public override string ToString() => $"{Height} {Block} snapshot {Snapshot}";
@@ -17,16 +14,14 @@ public readonly record struct CheckpointStatement(Epoch Epoch, Height Height, Bl
 /// <summary>A replica's attestation of its own snapshot.</summary>
 /// <param name="Statement">Signed statement.</param>
 /// <param name="Share">The partial signature over <see cref="SignedBytes.Checkpoint"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CheckpointShare(CheckpointStatement Statement, SignatureShare Share);
+internal sealed record CheckpointShare(CheckpointStatement Statement, SignatureShare Share);
 
 /// <summary>
 /// Proof that a quorum took the same snapshot. One signer is honest, so the block is committed and any source may supply the snapshot.
 /// </summary>
 /// <param name="Statement">Signed statement.</param>
 /// <param name="Signature">Combined signature of n-f replicas.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CheckpointCertificate(CheckpointStatement Statement, Signature Signature)
+internal sealed record CheckpointCertificate(CheckpointStatement Statement, Signature Signature)
 {
     /// <summary>Last included block's height.</summary>
     public Height Height => Statement.Height;

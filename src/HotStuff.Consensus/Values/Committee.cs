@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
 /// <summary>How many of n validators may be Byzantine.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum Resilience
+internal enum Resilience
 {
     /// <summary>f of 3f+1, optimal under partial synchrony.</summary>
     OneThird,
@@ -18,8 +16,7 @@ public enum Resilience
 /// An epoch's validators, without keys. Any two quorums share an honest replica (paper, section 3). <see cref="Consensus.Resilience"/>
 /// determines f.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Committee
+internal sealed record Committee
 {
     /// <summary>Maximum validator count.</summary>
     public const int MaxSize = 256;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Security.Cryptography;
 
 namespace HotStuff.Consensus;
@@ -8,7 +7,6 @@ namespace HotStuff.Consensus;
 /// <remarks>
 /// Uses four 64-bit fields, because .NET cannot precompile methods that depend on a layout containing <see cref="UInt128"/>.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Digest
 {
     /// <summary>Bytes of a digest.</summary>

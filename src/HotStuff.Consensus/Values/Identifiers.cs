@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>A protocol round with one leader. Replicas start in view 1.</summary>
 /// <param name="Number">0 and up; grows by one with each certificate.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct View(long Number) : IComparable<View>
 {
     /// <summary>View 0, which has no votes.</summary>
@@ -69,7 +66,6 @@ public readonly record struct Height(long Number) : IComparable<Height>
 
 /// <summary>A period with one validator set. The genesis file describes epoch 0.</summary>
 /// <param name="Number">0 and up.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Epoch(long Number) : IComparable<Epoch>
 {
     /// <summary>Epoch 0.</summary>
@@ -99,7 +95,6 @@ public readonly record struct Epoch(long Number) : IComparable<Epoch>
 
 /// <summary>A replica's permanent number, never reused on its chain.</summary>
 /// <param name="Index">Assigned consecutively from 0. Decoders must check it against the <see cref="Committee"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReplicaId(int Index) : IComparable<ReplicaId>
 {
     /// <inheritdoc/>
@@ -111,7 +106,6 @@ public readonly record struct ReplicaId(int Index) : IComparable<ReplicaId>
 
 /// <summary>SHA-256 of a block's canonical header.</summary>
 /// <param name="Hash">The digest itself.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct BlockId(Digest Hash)
 {
     /// <summary>First eight hexadecimal digits, for logs.</summary>
@@ -120,7 +114,6 @@ public readonly record struct BlockId(Digest Hash)
 
 /// <summary>Deployment identity: a genesis digest, included in every signed statement.</summary>
 /// <param name="Hash">The digest itself.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ChainId(Digest Hash)
 {
     /// <summary>First eight hexadecimal digits, for logs.</summary>
@@ -131,7 +124,6 @@ public readonly record struct ChainId(Digest Hash)
 /// A client session's id. Signing clients bind it to their key (<see cref="Of"/>) against impersonation; others choose it randomly.
 /// </summary>
 /// <param name="Value">128 bits.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ClientId(UInt128 Value) : IComparable<ClientId>
 {
     /// <summary>Bytes of the encoded identifier.</summary>

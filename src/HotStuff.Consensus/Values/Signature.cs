@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Signature bytes, compared by content. Only the signature scheme interprets them.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly struct Signature : IEquatable<Signature>
+internal readonly struct Signature : IEquatable<Signature>
 {
     /// <summary>Maximum bytes: 256 Ed25519 signatures and a bitmap.</summary>
     public const int MaxSize = (256 * 64) + 32 + 2;
@@ -42,5 +39,4 @@ public readonly struct Signature : IEquatable<Signature>
 /// <summary>One replica's part of a certificate.</summary>
 /// <param name="Signer">Signing replica.</param>
 /// <param name="Signature">The partial signature.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SignatureShare(ReplicaId Signer, Signature Signature);
+internal readonly record struct SignatureShare(ReplicaId Signer, Signature Signature);

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace HotStuff.Consensus;
 
@@ -27,8 +26,7 @@ namespace HotStuff.Consensus;
 /// statuses (signer 4, block index 1, signature length 1, signature). Indexes start at 1; 0 means none.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StatusCertificate(View View, ImmutableArray<SignedStatus> Statuses)
+internal sealed record StatusCertificate(View View, ImmutableArray<SignedStatus> Statuses)
 {
     /// <summary>Largest committee for which every certificate fits a <see cref="Signature"/>.</summary>
     public const int MaxCommittee = 100;

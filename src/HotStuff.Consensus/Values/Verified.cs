@@ -1,19 +1,15 @@
-using System.ComponentModel;
-
 namespace HotStuff.Consensus;
 
 /// <summary>Unchecked input, which the protocol does not accept.</summary>
 /// <param name="Value">Claimed value.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Unverified<T>(T Value)
+internal readonly record struct Unverified<T>(T Value)
     where T : class;
 
 /// <summary>
 /// Input with checked signatures, certificates and bounds. Only HotStuff.Crypto constructs it, as a test enforces. Some schemes defer
 /// checking shares until they are combined.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Verified<T>
+internal sealed class Verified<T>
     where T : class
 {
     internal Verified(T value) => Value = value;

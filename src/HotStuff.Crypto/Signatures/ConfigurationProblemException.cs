@@ -1,12 +1,9 @@
-using System.ComponentModel;
-
 namespace HotStuff.Crypto;
 
 /// <summary>
 /// Invalid operator input. The one-line message names the file, the setting, and the given and allowed values, but never a secret.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ConfigurationProblemException : HotStuffException
+internal sealed class ConfigurationProblemException : HotStuffException
 {
     /// <summary>Takes a one-line message.</summary>
     public ConfigurationProblemException(string message)

@@ -1,13 +1,11 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>All known epochs since genesis, each certified by its predecessor's validators. Immutable.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EpochChain
+internal sealed class EpochChain
 {
     private readonly ImmutableList<ProvenEpoch> _epochs;
     private readonly ImmutableList<Handover> _handovers;

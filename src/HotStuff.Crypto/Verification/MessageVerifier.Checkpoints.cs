@@ -4,7 +4,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <content>Checkpoints and evidence, which do not advance consensus.</content>
-public sealed partial class MessageVerifier
+internal sealed partial class MessageVerifier
 {
     /// <summary>Verifies a checkpoint share.</summary>
     public Verification<CheckpointShare> Verify(Unverified<CheckpointShare> share) => new(share.Value, Check(share.Value));

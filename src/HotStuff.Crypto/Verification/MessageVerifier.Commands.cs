@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <content>Client commands. Each replica authenticates them once, when it first sees them.</content>
-public sealed partial class MessageVerifier
+internal sealed partial class MessageVerifier
 {
     /// <summary>
     /// Also verifies client signatures, unless <paramref name="clients"/> is null. Pass the share cache that the scheme uses.

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <content>Epoch changes and end certificates.</content>
-public sealed partial class MessageVerifier
+internal sealed partial class MessageVerifier
 {
     /// <summary>Creates a verifier for one epoch with a given scheme.</summary>
     /// <param name="committee">The validators.</param>

@@ -4,7 +4,7 @@ using static HotStuff.Consensus.ReplicaEvent;
 namespace HotStuff.Crypto;
 
 /// <content>The only conversion of peer messages into events, shared by nodes and the simulator.</content>
-public sealed partial class MessageVerifier
+internal sealed partial class MessageVerifier
 {
     /// <summary>Verifies a peer message and returns its event; null if the message is rejected.</summary>
     internal ReplicaEvent? Open(ConsensusMessage message, out Refusal refusal)

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <content>Recovery requests and responses.</content>
-public sealed partial class MessageVerifier
+internal sealed partial class MessageVerifier
 {
     /// <summary>
     /// Verifies a recovery request. Any connected peer may send one, including followers: an impostor only learns another replica's

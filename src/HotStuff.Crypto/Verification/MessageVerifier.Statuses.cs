@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <content>Statuses (last votes) of the one-round protocol.</content>
-public sealed partial class MessageVerifier
+internal sealed partial class MessageVerifier
 {
     /// <summary>Verifies a forwarded proposal.</summary>
     public Verification<Proposal> Verify(Unverified<ForwardedProposal> forwarded) => Begin(forwarded.Value).Finish();

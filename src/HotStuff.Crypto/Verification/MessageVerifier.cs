@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
@@ -12,8 +11,7 @@ namespace HotStuff.Crypto;
 /// Bounded caches hold valid certificates by statement and signature, and shares also by signer. A repeated certificate is thus verified
 /// once, and verified votes are not verified again when combined.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class MessageVerifier
+internal sealed partial class MessageVerifier
 {
     private const int MaxCertificates = 1_024;
 

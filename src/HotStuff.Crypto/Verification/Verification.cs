@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>Verification result: exactly one of <see cref="Value"/> and <see cref="Reason"/> is set.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Verification<T>
+internal readonly record struct Verification<T>
     where T : class
 {
     internal Verification(T value, Refusal? reason)
@@ -23,8 +21,7 @@ public readonly record struct Verification<T>
 }
 
 /// <summary>Result of combining shares: a certificate, or the signers of invalid shares.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Combination<T>
+internal readonly record struct Combination<T>
     where T : class
 {
     internal Combination(T certificate)

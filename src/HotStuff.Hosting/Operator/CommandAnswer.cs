@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
@@ -6,16 +5,13 @@ using System.Text.Json.Serialization;
 namespace HotStuff.Operator;
 
 /// <summary>A command's answer.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record CommandAnswer;
 
 /// <summary>Lines streamed until the operator stops them.</summary>
 /// <param name="Lines">The lines.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LineStream(IAsyncEnumerable<string> Lines) : CommandAnswer;
+internal sealed record LineStream(IAsyncEnumerable<string> Lines) : CommandAnswer;
 
 /// <summary>Display format of a result.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ResultShape
 {
     /// <summary>An array of strings, one per line.</summary>
@@ -35,7 +31,6 @@ public enum ResultShape
 }
 
 /// <summary>JSON data with its display format.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CommandResult : CommandAnswer
 {
     private static readonly JsonSerializerOptions Options = new(JsonSerializerDefaults.Web)
@@ -90,7 +85,6 @@ public sealed record CommandResult : CommandAnswer
 }
 
 /// <summary>A failed command. The one-line message names the given and the allowed input.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CommandProblemException : HotStuffException
 {
     /// <summary>Creates the exception.</summary>

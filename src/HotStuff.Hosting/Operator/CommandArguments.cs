@@ -1,10 +1,8 @@
-using System.ComponentModel;
 using HotStuff.Cluster;
 
 namespace HotStuff.Operator;
 
 /// <summary>A command's validated arguments.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CommandArguments
 {
     private readonly Dictionary<CommandOption, string> _values;

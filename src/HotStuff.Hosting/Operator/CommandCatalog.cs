@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Operator;
 
 /// <summary>Finds and runs commands. Palette names must be unique.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CommandCatalog(IReadOnlyList<ICommandPalette> palettes)
+internal sealed class CommandCatalog(IReadOnlyList<ICommandPalette> palettes)
 {
     /// <summary>The palettes.</summary>
     public IReadOnlyList<ICommandPalette> Palettes { get; } = [.. palettes.OrderBy(palette => palette.Name, StringComparer.Ordinal)];
@@ -45,8 +42,7 @@ public sealed class CommandCatalog(IReadOnlyList<ICommandPalette> palettes)
 }
 
 /// <summary>The palettes of a node.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class OperatorPalettes
+internal static class OperatorPalettes
 {
     /// <summary>All palettes.</summary>
     public static IReadOnlyList<ICommandPalette> All { get; } =

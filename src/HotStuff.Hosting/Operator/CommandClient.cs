@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -12,16 +11,14 @@ namespace HotStuff.Operator;
 /// <param name="Port">Its command port.</param>
 /// <param name="Token">The access token; null for none, or for the one that a node on this machine has generated.</param>
 /// <param name="Security">The certificates; null: no TLS.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CommandEndpoint(string Host, int Port, string? Token = null, CommandSecurity? Security = null)
+internal sealed record CommandEndpoint(string Host, int Port, string? Token = null, CommandSecurity? Security = null)
 {
     /// <inheritdoc/>
     public override string ToString() => Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
 }
 
 /// <summary>A connection failure, with a one-line message.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CommandConnectionException : HotStuffException
+internal sealed class CommandConnectionException : HotStuffException
 {
     /// <summary>Creates the exception.</summary>
     public CommandConnectionException(string message)
@@ -37,8 +34,7 @@ public sealed class CommandConnectionException : HotStuffException
 }
 
 /// <summary>A connection to a node's command port. One command at a time.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CommandClient : IAsyncDisposable
+internal sealed class CommandClient : IAsyncDisposable
 {
     private static readonly TimeSpan ConnectBound = TimeSpan.FromSeconds(15);
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using HotStuff.Cluster;
@@ -11,8 +10,7 @@ namespace HotStuff.Operator;
 /// <remarks>
 /// Every caller needs a token or a certificate, and is served nothing before it has shown them. Bad input closes only its own connection.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CommandHost : IAsyncDisposable
+internal sealed class CommandHost : IAsyncDisposable
 {
     private readonly CommandHostOptions _options;
     private readonly CommandCatalog _catalog;

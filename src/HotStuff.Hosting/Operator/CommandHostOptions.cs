@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using HotStuff.Cluster;
 using HotStuff.Crypto;
 
 namespace HotStuff.Operator;
 
 /// <summary>Address, credentials and limits of the command port.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CommandHostOptions
+internal sealed record CommandHostOptions
 {
     /// <summary>The name or address to listen on.</summary>
     public required string Host { get; init; }

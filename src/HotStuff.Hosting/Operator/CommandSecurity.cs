@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Security.Cryptography;
@@ -9,8 +8,7 @@ using HotStuff.Transport;
 namespace HotStuff.Operator;
 
 /// <summary>The certificates of one side of a TLS connection.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CommandSecurity : IDisposable
+internal sealed class CommandSecurity : IDisposable
 {
     private const int MaxFileBytes = 1024 * 1024;
 

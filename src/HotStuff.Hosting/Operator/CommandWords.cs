@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using System.Text.RegularExpressions;
 
 namespace HotStuff.Operator;
 
 /// <summary>Splitting, completion and help for command lines.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class CommandWords
+internal static partial class CommandWords
 {
     /// <summary>Splits a line into words, respecting single and double quotes.</summary>
     public static IReadOnlyList<string> Split(string line)

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Operator;
 
 /// <summary>A palette: a named group of operator commands, such as <c>cluster</c>. The term is that of Petabridge.Cmd.</summary>
@@ -9,7 +7,6 @@ namespace HotStuff.Operator;
 /// <see cref="CommandCatalog.RunAsync"/> and send a <c>CommandResponse</c> per line of <see cref="ResultText.Lines"/> or
 /// <see cref="LineStream"/>.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ICommandPalette
 {
     /// <summary>The first word of its commands.</summary>

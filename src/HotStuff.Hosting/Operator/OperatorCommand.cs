@@ -1,14 +1,10 @@
-using System.ComponentModel;
-
 namespace HotStuff.Operator;
 
 /// <summary>Executes a command.</summary>
 /// <exception cref="CommandProblemException">It failed, or an argument is invalid.</exception>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public delegate Task<CommandAnswer> CommandHandler(OperatorContext context, CommandArguments arguments, CancellationToken cancellation);
 
 /// <summary>One command of a palette.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OperatorCommand
 {
     /// <summary>Its name, one or more words: <c>show</c>, <c>timeout now</c>.</summary>
@@ -49,7 +45,6 @@ public sealed record OperatorCommand
 /// <param name="Value">Upper-case placeholder; null for a flag.</param>
 /// <param name="Description">One line of help.</param>
 /// <param name="IsRequired">Whether it is mandatory.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CommandOption(string Name, string LongName, string? Value, string Description, bool IsRequired = false)
 {
     /// <summary>The syntax, bracketed if optional: <c>[-d DEPTH]</c>.</summary>

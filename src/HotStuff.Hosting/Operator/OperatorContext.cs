@@ -1,16 +1,21 @@
-using System.ComponentModel;
 using Akka.Actor;
 using HotStuff.Cluster;
 
 namespace HotStuff.Operator;
 
 /// <summary>The commands' access to the process.</summary>
-/// <param name="Member">The process, with or without a replica.</param>
-/// <param name="Log">The process's log.</param>
-/// <param name="Kill">Kills the process without cleanup.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record OperatorContext(IOpsMember Member, ILogControl Log, Action Kill)
+public sealed record OperatorContext
 {
+    internal OperatorContext(IOpsMember member, ILogControl log, Action kill) => (Member, Log, Kill) = (member, log, kill);
+
+    /// <summary>The process, with or without a replica.</summary>
+    internal IOpsMember Member { get; init; }
+
+    internal ILogControl Log { get; init; }
+
+    /// <summary>Kills the process without cleanup.</summary>
+    internal Action Kill { get; init; }
+
     /// <summary>The replica's name, or <c>seed</c>.</summary>
     public string Name => Member is IOperatedNode node ? node.Self.ToString() : "seed";
 
@@ -30,12 +35,11 @@ public sealed record OperatorContext(IOpsMember Member, ILogControl Log, Action 
 
     /// <summary>The node.</summary>
     /// <exception cref="CommandProblemException">There is no replica in the process.</exception>
-    public IOperatedNode Node => Member as IOperatedNode ?? throw new CommandProblemException("there is no replica in this process");
+    internal IOperatedNode Node => Member as IOperatedNode ?? throw new CommandProblemException("there is no replica in this process");
 }
 
 /// <summary>Thread-safe access to a process's log.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ILogControl
+internal interface ILogControl
 {
     /// <summary>Maximum past lines of <see cref="TailAsync"/>.</summary>
     const int MaxPast = 1000;
@@ -50,7 +54,7 @@ public interface ILogControl
     IAsyncEnumerable<string> TailAsync(int past, CancellationToken cancellation = default);
 
     /// <summary>The last <paramref name="past"/> lines.</summary>
-    internal IReadOnlyList<string> Peek(int past) => throw new CommandProblemException("this log can only be read with 'log tail'");
+    IReadOnlyList<string> Peek(int past);
 
     /// <summary>Logs an operator's action.</summary>
     void Note(string line);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using HotStuff.Cluster;
@@ -6,8 +5,7 @@ using HotStuff.Cluster;
 namespace HotStuff.Operator;
 
 /// <summary>Formats untrusted results as lines without control characters.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ResultText
+internal static class ResultText
 {
     private const int HashDigits = 64;
     private const int ShownDigits = 8;

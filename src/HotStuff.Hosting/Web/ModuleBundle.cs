@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 using System.Text.RegularExpressions;
 
@@ -9,8 +8,7 @@ namespace HotStuff.Web;
 /// Each module becomes a function returning its exports, in dependency order. Modules may use only named imports of sibling files, one per
 /// line, and named exports of declarations.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static partial class ModuleBundle
+internal static partial class ModuleBundle
 {
     /// <summary>Bundles the entry module, which runs last, with its imports.</summary>
     /// <exception cref="InvalidOperationException">An import or export is unsupported, or imports form a cycle.</exception>

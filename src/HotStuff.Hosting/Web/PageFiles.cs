@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -9,8 +8,7 @@ using Microsoft.Net.Http.Headers;
 namespace HotStuff.Web;
 
 /// <summary>The live page's embedded files.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PageFiles
+internal static class PageFiles
 {
     private const string Prefix = "page/";
 

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Web;
 
 /// <summary>The live page as one standalone file that replays a finished run.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class ReplayPage
+internal static class ReplayPage
 {
     /// <summary>Creates the page.</summary>
     /// <param name="trace">JSON for <c>Page/replay.js</c>, with &lt; escaped as by the default encoder.</param>

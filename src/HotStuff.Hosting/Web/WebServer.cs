@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
@@ -21,8 +20,7 @@ namespace HotStuff.Web;
 /// <summary>
 /// A node's HTTP port: live page, health, metrics, read-only API and optional command gateway. <see cref="AccessRule"/> guards it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WebServer : IAsyncDisposable
+internal sealed class WebServer : IAsyncDisposable
 {
     internal const int RoomForHeaders = 64 * 1024;
 

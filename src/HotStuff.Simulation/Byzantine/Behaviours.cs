@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Registry of Byzantine behaviours.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Behaviours
+internal static class Behaviours
 {
     private const string MixedName = "mixed";
     private const string SlowName = "slow-leader";

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Collects votes but forms no QC, which delays the next proposal.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CertificateWithholder(Notebook notes, Random random) : Misbehaviour(notes, random)
+internal sealed class CertificateWithholder(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     /// <inheritdoc/>
     protected override IEnumerable<Effect> InsteadOf(ByzantineContext self, Effect effect)

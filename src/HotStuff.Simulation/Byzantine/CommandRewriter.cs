@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Alters the commands that it proposes or forwards. They carry the original signature, its own, or none.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CommandRewriter(Notebook notes, Random random) : Misbehaviour(notes, random)
+internal sealed class CommandRewriter(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     private static readonly byte[] Written = KeyValueCommand.Put("count"u8, "0"u8);
 

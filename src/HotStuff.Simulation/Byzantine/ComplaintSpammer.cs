@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Repeats complaints about past, current and future views.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ComplaintSpammer(Notebook notes, Random random) : Misbehaviour(notes, random)
+internal sealed class ComplaintSpammer(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     private const int FarthestView = 50;
     private const int MaxRepeats = 5;

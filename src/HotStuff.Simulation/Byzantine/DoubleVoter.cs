@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -7,8 +6,7 @@ namespace HotStuff.Simulation;
 /// Sends all peers conflicting votes: for every proposal and its parent in all phases, and for every statement that peers vote for. Each
 /// vote is sent once, or two double voters would echo each other forever.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class DoubleVoter(Notebook notes, Random random) : Misbehaviour(notes, random)
+internal sealed class DoubleVoter(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     private readonly HashSet<VoteStatement> _said = [];
     private readonly Queue<VoteStatement> _order = new();

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Proposes two blocks per view to overlapping sets of peers, and votes for both.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EquivocatingLeader(Notebook notes, Random random) : Misbehaviour(notes, random)
+internal sealed class EquivocatingLeader(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     private readonly ByzantineClient _client = new(0xE0);
 

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Forwards a block's worth of junk to all peers whenever real commands arrive. An idle cluster stays idle.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Flooder(Notebook notes, Random random) : Misbehaviour(notes, random)
+internal sealed class Flooder(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     private const int SegmentsPerBlock = 2;
 

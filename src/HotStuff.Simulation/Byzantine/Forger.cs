@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -6,8 +5,7 @@ namespace HotStuff.Simulation;
 /// <summary>
 /// Follows the protocol, but also sends invalid blocks, forged or misplaced signatures, and messages with a wrong sender, epoch or chain.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Forger(Notebook notes, Random random) : Misbehaviour(notes, random)
+internal sealed class Forger(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     private readonly CertificateForger _certificates = new(notes, random);
 

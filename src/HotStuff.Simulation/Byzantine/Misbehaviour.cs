@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Replaces or adds effects of an honest replica, using only that replica's keys.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class Misbehaviour(Notebook notes, Random random) : IBehaviour
+internal abstract class Misbehaviour(Notebook notes, Random random) : IBehaviour
 {
     /// <inheritdoc/>
     public long Acts { get; private set; }

@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Chains random behaviours, chosen again for each view. Uses <see cref="Later"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Mixed(Notebook notes, Random random, ImmutableArray<IBehaviour> behaviours) : IBehaviour
+internal sealed class Mixed(Notebook notes, Random random, ImmutableArray<IBehaviour> behaviours) : IBehaviour
 {
     private const int MaxConcurrent = 3;
 

@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Recent messages, from which a Byzantine replica builds forks and forgeries.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Notebook
+internal sealed class Notebook
 {
     /// <summary>Entries kept per kind.</summary>
     public const int Kept = 256;

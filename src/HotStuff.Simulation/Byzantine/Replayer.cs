@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Replays an old proposal, vote, complaint and commands to all peers. Acts once per view to avoid feedback.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Replayer(Notebook notes, Random random) : Misbehaviour(notes, random)
+internal sealed class Replayer(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     /// <inheritdoc/>
     protected override IEnumerable<Effect> InsteadOf(ByzantineContext self, Effect effect)

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Sends only to a changing subset of peers.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SelectiveSender(Notebook notes, Random random) : Misbehaviour(notes, random)
+internal sealed class SelectiveSender(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     private HashSet<ReplicaId>? _part;
 

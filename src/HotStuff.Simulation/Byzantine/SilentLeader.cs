@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Withholds its proposals and certificate broadcasts.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SilentLeader(Notebook notes, Random random) : Misbehaviour(notes, random)
+internal sealed class SilentLeader(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     /// <inheritdoc/>
     protected override IEnumerable<Effect> InsteadOf(ByzantineContext self, Effect effect)

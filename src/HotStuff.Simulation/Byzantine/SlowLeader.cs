@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Proposes just before the view timeout. Uses <see cref="Later"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SlowLeader(Notebook notes, Random random) : Misbehaviour(notes, random)
+internal sealed class SlowLeader(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     private const double ShareOfTimeout = 0.9;
 

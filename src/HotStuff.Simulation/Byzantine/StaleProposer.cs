@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -7,8 +6,7 @@ namespace HotStuff.Simulation;
 /// Announces and extends an outdated QC after a timeout. In the one-round protocol it reports an older vote, no vote, or a block signed for
 /// the wrong view.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class StaleProposer(Notebook notes, Random random) : Misbehaviour(notes, random)
+internal sealed class StaleProposer(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     private readonly Dictionary<ReplicaId, View> _lastLie = [];
 

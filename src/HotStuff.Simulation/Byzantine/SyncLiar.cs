@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Answers most block requests with a wrong block or none.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SyncLiar(Notebook notes, Random random) : Misbehaviour(notes, random)
+internal sealed class SyncLiar(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     /// <inheritdoc/>
     public override Block? Answer(BlockId id, Block? block)

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -7,8 +6,7 @@ namespace HotStuff.Simulation;
 /// Orphans the block before its own view (tail forking: Giridharan et al., "BeeGees: stayin' alive in chained BFT", arXiv 2205.11652). It
 /// forms a TC instead of the QC, then proposes a rival block to one replica to replace its last vote.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TailForker(Notebook notes, Random random) : Misbehaviour(notes, random)
+internal sealed class TailForker(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     /// <inheritdoc/>
     protected override IEnumerable<Effect> InsteadOf(ByzantineContext self, Effect effect)

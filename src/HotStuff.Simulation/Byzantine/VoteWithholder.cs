@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Withholds its votes, even from its complaints.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class VoteWithholder(Notebook notes, Random random) : Misbehaviour(notes, random)
+internal sealed class VoteWithholder(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     /// <inheritdoc/>
     protected override IEnumerable<Effect> InsteadOf(ByzantineContext self, Effect effect)

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Proposes wrong block times: a day ahead, near the clock tolerance, or before the parent.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WrongClock(Notebook notes, Random random) : Misbehaviour(notes, random)
+internal sealed class WrongClock(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     internal const string Name = "wrong-clock";
 

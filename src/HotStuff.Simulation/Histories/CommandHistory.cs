@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -9,8 +8,7 @@ namespace HotStuff.Simulation;
 /// <param name="Returned">Response time. If null, the command may take effect at any time after sending.</param>
 /// <param name="Command">The encoded command.</param>
 /// <param name="Result">The response; empty if none arrived.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record HistoryOperation(
+internal sealed record HistoryOperation(
     ClientId Client, long Invoked, long? Returned, ReadOnlyMemory<byte> Command, ReadOnlyMemory<byte> Result)
 {
     /// <inheritdoc/>
@@ -20,8 +18,7 @@ public sealed record HistoryOperation(
 }
 
 /// <summary>A thread-safe history of client invocations and responses.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CommandHistory
+internal sealed class CommandHistory
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<long, HistoryOperation> _pending = [];

@@ -1,11 +1,8 @@
-using System.ComponentModel;
-
 namespace HotStuff.Simulation;
 
 /// <summary>The sequential specification against which histories are checked.</summary>
 /// <typeparam name="TState">An immutable state with equality by value.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISequentialModel<TState>
+internal interface ISequentialModel<TState>
     where TState : IEquatable<TState>
 {
     /// <summary>The initial state.</summary>

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 using HotStuff.Consensus;
@@ -8,16 +7,14 @@ using HotStuff.StateMachine;
 namespace HotStuff.Simulation;
 
 /// <summary>A key's value, or null. Bytes are held as Latin-1 text for value equality.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct KeyState(string? Value)
+internal readonly record struct KeyState(string? Value)
 {
     /// <inheritdoc/>
     public override string ToString() => Value ?? "nothing";
 }
 
 /// <summary>An independent specification of one key of <see cref="KeyValueStore"/>. Scans span keys and are unsupported.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyModel : ISequentialModel<KeyState>
+internal sealed class KeyModel : ISequentialModel<KeyState>
 {
     /// <inheritdoc/>
     public KeyState Initial => default;

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Simulation;
 
 /// <summary>
@@ -9,8 +7,7 @@ namespace HotStuff.Simulation;
 /// Uses just-in-time linearization with cached configurations (Lowe, "Testing for linearizability", 2017). Time and memory are linear in
 /// history length, and at worst exponential in concurrency. Linearizability is local, so keys are checked separately.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class LinearizabilityChecker
+internal static class LinearizabilityChecker
 {
     /// <summary>Maximum concurrent operations per partition, including unanswered ones.</summary>
     public const int MaxUnderWay = 64;

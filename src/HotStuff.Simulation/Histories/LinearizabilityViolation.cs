@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Simulation;
 
 /// <summary>The first response that no linearization explains.</summary>
@@ -7,8 +5,7 @@ namespace HotStuff.Simulation;
 /// <param name="UnderWay">The other operations pending at that time.</param>
 /// <param name="Before">The latest completed operations, in completion order.</param>
 /// <param name="States">A sample of the states possible before the response.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LinearizabilityViolation(
+internal sealed record LinearizabilityViolation(
     HistoryOperation Impossible,
     IReadOnlyList<HistoryOperation> UnderWay,
     IReadOnlyList<HistoryOperation> Before,

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Longer <see cref="Scenarios"/> for viewing: four replicas, about 10 ms latency, 200 ms base timeout.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Demonstration
+internal static class Demonstration
 {
     private const int Commands = 12;
 

@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Simulation;
 
 /// <summary>A trace as a Mermaid sequence diagram.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class MermaidDiagram
+internal static class MermaidDiagram
 {
     /// <summary>Renders the diagram without a code fence. Writes are omitted, since one precedes every signature.</summary>
     public static IEnumerable<string> Lines(IEnumerable<TraceEvent> trace, int replicas)

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.Json;
 using HotStuff.Consensus;
 using HotStuff.Sync;
@@ -6,8 +5,7 @@ using HotStuff.Sync;
 namespace HotStuff.Simulation;
 
 /// <summary>Message labels for traces, named as in the papers.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MessageLabels(IProtocolRules rules)
+internal sealed class MessageLabels(IProtocolRules rules)
 {
     /// <summary>Labels a message.</summary>
     public string Of(object message) => message switch

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Fixed runs that show a variant's messages: four replicas, 1 ms latency, one command.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Scenarios
+internal static class Scenarios
 {
     private const int Size = 4;
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);

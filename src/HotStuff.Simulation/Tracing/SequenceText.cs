@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 
 namespace HotStuff.Simulation;
 
 /// <summary>A trace as a plain-text sequence diagram.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SequenceText
+internal static class SequenceText
 {
     private const int LaneWidth = 6;
 

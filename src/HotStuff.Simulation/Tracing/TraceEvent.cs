@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Kinds of trace events.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum TraceKind
+internal enum TraceKind
 {
     /// <summary>A message arrives.</summary>
     Message,
@@ -43,5 +40,4 @@ public enum TraceKind
 /// <param name="From">The affected or sending replica, or -1.</param>
 /// <param name="To">The receiver, or -1.</param>
 /// <param name="Text">The label.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TraceEvent(TimeSpan At, TraceKind Kind, int From, int To, string Text);
+internal sealed record TraceEvent(TimeSpan At, TraceKind Kind, int From, int To, string Text);

@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Records a simulated cluster's events.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Tracer
+internal sealed class Tracer
 {
     private readonly SimulatedCluster _cluster;
     private readonly MessageLabels _labels;

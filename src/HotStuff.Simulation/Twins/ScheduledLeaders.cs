@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Takes leaders from a table starting at view 1, then round-robin.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ScheduledLeaders(Committee committee, ImmutableArray<ReplicaId> table) : ILeaderElection
+internal sealed class ScheduledLeaders(Committee committee, ImmutableArray<ReplicaId> table) : ILeaderElection
 {
     /// <inheritdoc/>
     public string Name => "scheduled";

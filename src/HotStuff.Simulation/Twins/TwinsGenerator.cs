@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -22,8 +21,7 @@ namespace HotStuff.Simulation;
 /// 3! x 2, or 2 x 2 after unpartitioned rounds). The round-robin views that follow are not symmetric, and thus only sampled.
 /// </para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TwinsGenerator
+internal static class TwinsGenerator
 {
     private const int Size = 4;
     private const int Nodes = 5;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 
 namespace HotStuff.Simulation;
@@ -7,8 +6,7 @@ namespace HotStuff.Simulation;
 /// Runs Twins scenarios in parallel, numbered from <paramref name="first"/>. A number is a stable index in the exhaustive set, or a
 /// sample's seed.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TwinsRange(IReadOnlyList<TwinsScenario> scenarios, long first, string protocol) : ISimulatedRange
+internal sealed class TwinsRange(IReadOnlyList<TwinsScenario> scenarios, long first, string protocol) : ISimulatedRange
 {
     private long _done;
     private long _violated;
@@ -54,6 +52,5 @@ public sealed class TwinsRange(IReadOnlyList<TwinsScenario> scenarios, long firs
 /// <param name="ReachedEnd">Scenarios that completed all rounds.</param>
 /// <param name="Violations">Failed scenarios by number.</param>
 /// <param name="Duration">Elapsed time.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TwinsRangeResult(
+internal sealed record TwinsRangeResult(
     long Scenarios, long Steps, long Commits, long ReachedEnd, IReadOnlyDictionary<long, TwinsResult> Violations, TimeSpan Duration);

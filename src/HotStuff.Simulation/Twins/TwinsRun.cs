@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -11,8 +10,7 @@ namespace HotStuff.Simulation;
 /// <param name="Stale">Twins' proposals on the genesis block.</param>
 /// <param name="ReachedEnd">Whether all rounds ended before the network healed.</param>
 /// <param name="Violation">The violation, or null.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TwinsResult(TwinsScenario Scenario, long Steps, int Commits, long Stale, bool ReachedEnd, string? Violation)
+internal sealed record TwinsResult(TwinsScenario Scenario, long Steps, int Commits, long Stale, bool ReachedEnd, string? Violation)
 {
     /// <inheritdoc/>
     public override string ToString() => $"{Scenario}: {Violation ?? "all invariants hold"} ({Steps} steps, {Commits} blocks committed)";
@@ -26,8 +24,7 @@ public sealed record TwinsResult(TwinsScenario Scenario, long Steps, int Commits
 /// The paper partitions each message by its own round. Here complaints are repeated and carry votes. Under the paper's rule, a node that
 /// forms a view's TC could also form its QC, so no QC would ever be hidden.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TwinsRun
+internal static class TwinsRun
 {
     private const int BlocksToHeal = 16;
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Globalization;
 using System.Text;
 using HotStuff.Consensus;
@@ -15,8 +14,7 @@ namespace HotStuff.Simulation;
 /// <param name="Size">1 to 10 replicas.</param>
 /// <param name="Twins">Twinned replicas, in ascending order.</param>
 /// <param name="Rounds">Views from 1 on. Later views are unpartitioned and round-robin.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TwinsScenario(int Size, ImmutableArray<ReplicaId> Twins, ImmutableArray<TwinsRound> Rounds)
+internal sealed record TwinsScenario(int Size, ImmutableArray<ReplicaId> Twins, ImmutableArray<TwinsRound> Rounds)
 {
     private const int MaxSize = 10;
 
@@ -112,5 +110,4 @@ public sealed record TwinsScenario(int Size, ImmutableArray<ReplicaId> Twins, Im
 /// <param name="Leader">The leader; its twin leads too.</param>
 /// <param name="Stale">Whether the twinned leader proposes on genesis after a TC.</param>
 /// <param name="Sides">Each node's zero-based partition side.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record TwinsRound(ReplicaId Leader, bool Stale, ImmutableArray<int> Sides);
+internal sealed record TwinsRound(ReplicaId Leader, bool Stale, ImmutableArray<int> Sides);

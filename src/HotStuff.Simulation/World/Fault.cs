@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using HotStuff.Consensus;
 
@@ -8,8 +7,7 @@ namespace HotStuff.Simulation;
 /// <param name="From">Start, in virtual time.</param>
 /// <param name="Until">End.</param>
 /// <param name="Chance">Random seed.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
+internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
 {
     /// <summary>One of <see cref="FaultKinds.Names"/>.</summary>
     public abstract string Kind { get; }
@@ -300,8 +298,7 @@ public abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
 }
 
 /// <summary>The kinds of faults by name.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class FaultKinds
+internal static class FaultKinds
 {
     internal const string Loss = "loss";
     internal const string Duplication = "duplication";
@@ -337,8 +334,7 @@ public static class FaultKinds
 }
 
 /// <summary>Message kinds that faults can target.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum MessageKind
+internal enum MessageKind
 {
     /// <summary><see cref="Consensus.Proposal"/>.</summary>
     Proposal,

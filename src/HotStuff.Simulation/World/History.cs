@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
@@ -10,8 +9,7 @@ namespace HotStuff.Simulation;
 /// (ExecutedOnce), exceed all results acknowledged before its submission (Linearizable), and belong to a committed command
 /// (AcknowledgedIsKept).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class History(Func<ClientId, long, bool> isCommitted)
+internal sealed class History(Func<ClientId, long, bool> isCommitted)
 {
     private readonly HashSet<long> _told = [];
     private long _highest;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
@@ -7,8 +6,7 @@ namespace HotStuff.Simulation;
 /// Checks liveness after GST with at most f faulty replicas. Honest replicas must synchronize views (ViewSync), execute all commands
 /// (EventualCommit) and reach equal states (SameState).
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Liveness
+internal sealed class Liveness
 {
     /// <summary>Deadline for view synchronization after GST.</summary>
     public static readonly TimeSpan SyncWithin = TimeSpan.FromSeconds(1);

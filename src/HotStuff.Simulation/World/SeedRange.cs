@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using System.Diagnostics;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Runs many seeds in parallel. Results are independent of the core count.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SeedRange : ISimulatedRange
+internal sealed class SeedRange : ISimulatedRange
 {
     private readonly WorldSpec _spec;
     private readonly long _first;
@@ -76,6 +74,5 @@ public sealed class SeedRange : ISimulatedRange
 /// <param name="Violations">Violations by seed.</param>
 /// <param name="Duration">Elapsed time.</param>
 /// <param name="ProcessorTime">Process CPU time.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SeedRangeResult(
+internal sealed record SeedRangeResult(
     long Seeds, WorldCounters Counters, IReadOnlyDictionary<long, Violation> Violations, TimeSpan Duration, TimeSpan ProcessorTime);

@@ -1,11 +1,9 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Minimizes a failing plan's faults, clients, commands and time (delta debugging, Zeller and Hildebrandt 2002).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Shrinking
+internal sealed class Shrinking
 {
     private readonly string _invariant;
     private int _runsLeft;

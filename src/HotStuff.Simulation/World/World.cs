@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation;
 
 /// <summary>A cluster and its clients under planned faults. Safety is checked at every step, liveness after GST.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class World
+internal sealed class World
 {
     private static readonly TimeSpan GiveUpAfter = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(2);

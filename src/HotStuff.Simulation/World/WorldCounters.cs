@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Event counts, which keep an uneventful run from passing as evidence of safety.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WorldCounters
+internal sealed class WorldCounters
 {
     /// <summary>Events that replicas handled.</summary>
     public long Steps { get; set; }

@@ -1,13 +1,11 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.Simulation;
 
 /// <summary>A simulation run's parameters, apart from its seed.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WorldSpec
+internal sealed record WorldSpec
 {
     /// <summary>The protocol and formats of <c>hotstuff keygen</c>, with blocks that a simulated load can fill.</summary>
     internal static WorldSpec NewChain { get; } = new()
@@ -49,8 +47,7 @@ public sealed record WorldSpec
 /// <param name="Gst">Global stabilization time, when the network becomes synchronous.</param>
 /// <param name="Clients">The workload.</param>
 /// <param name="Faults">The injected faults.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WorldPlan(
+internal sealed record WorldPlan(
     ulong Seed,
     WorldSpec Spec,
     string Leaders,
@@ -127,5 +124,4 @@ public sealed record WorldPlan(
 /// <summary>One client's sequential commands. An extra command follows GST.</summary>
 /// <param name="Client">Client number, from 1.</param>
 /// <param name="Commands">Think time before each command.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientPlan(int Client, ImmutableArray<TimeSpan> Commands);
+internal sealed record ClientPlan(int Client, ImmutableArray<TimeSpan> Commands);

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using System.Text;
 using HotStuff.Consensus;
 
@@ -28,8 +27,7 @@ namespace HotStuff.StateMachine;
 /// client must start a new session.</para>
 /// <para>With separate authorities, <see cref="AuthorityShares"/> chooses the sessions and results to evict.</para>
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClientTable
+internal sealed class ClientTable
 {
     /// <summary>
     /// Maximum total size of a block's long results. It also limits a batch's reply, unless the block size limit is higher.

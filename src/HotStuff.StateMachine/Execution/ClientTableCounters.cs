@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.StateMachine;
 
 /// <summary>Monitoring counters of a <see cref="ClientTable"/> since process start. Not replicated.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClientTableCounters
+internal sealed class ClientTableCounters
 {
     /// <summary>Commands executed.</summary>
     public long CommandsExecuted { get; internal set; }

@@ -4,7 +4,7 @@ using HotStuff.Consensus;
 namespace HotStuff.StateMachine;
 
 /// <content>Snapshots. A snapshot's head is everything before the state machine's data: version, last block and client table.</content>
-public sealed partial class ReplicatedState
+internal sealed partial class ReplicatedState
 {
     private const byte Version = 2;
 

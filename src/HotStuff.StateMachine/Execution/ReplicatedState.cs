@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
@@ -8,8 +7,7 @@ namespace HotStuff.StateMachine;
 /// The state machine together with the client table, which ensures exactly-once execution. The same blocks yield the same results and
 /// <see cref="Digest"/>. Not thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class ReplicatedState
+internal sealed partial class ReplicatedState
 {
     private readonly IStateMachine _machine;
     private readonly SignatureCheck? _verify;

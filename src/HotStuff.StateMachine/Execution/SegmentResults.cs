@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Security.Cryptography;
 using HotStuff.Consensus;
 
@@ -25,8 +24,7 @@ public readonly record struct CommandResult(long Sequence, CommandStatus Status,
 /// <remarks>
 /// Encoding: for each command its <see cref="CommandStatus"/> (1 byte), the result's length (LEB128, <see cref="Varint"/>) and its bytes.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SegmentResults
+internal sealed class SegmentResults
 {
     // Every 64th offset is indexed at the first lookup.
     private const int IndexStep = 64;
@@ -242,5 +240,4 @@ public sealed class SegmentResults
 /// <summary>Identifies an execution, so that a client can check that its own commands ran.</summary>
 /// <param name="Height">The height of the block that ordered the commands.</param>
 /// <param name="Commands">Their <see cref="CommandSegment.BodyDigest"/>; zero if the results have been evicted.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Execution(Height Height, Digest Commands);
+internal readonly record struct Execution(Height Height, Digest Commands);

@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.StateMachine;
 
 /// <summary>First byte of a <see cref="KeyValueStore"/> result.</summary>
@@ -34,7 +32,6 @@ public enum KeyValueStatus : byte
 }
 
 /// <summary>A key and its value.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct KeyValueEntry(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> Value);
 
 /// <summary>A decoded <see cref="KeyValueStore"/> result.</summary>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 using System.Text.Json.Serialization;
 using HotStuff.Consensus;
@@ -91,7 +90,7 @@ public sealed record ClientGrant
     /// <param name="expiry">End of validity.</param>
     /// <param name="sign">Signs with the authority's key.</param>
     /// <exception cref="ArgumentException">The name is empty, name or scope is too long, or rights or expiry are invalid.</exception>
-    public static ClientGrant Create(
+    internal static ClientGrant Create(
         ChainId chain,
         ReadOnlySpan<byte> authority,
         ReadOnlySpan<byte> client,
@@ -178,8 +177,7 @@ public sealed record ClientGrant
 }
 
 /// <summary>Verifies a signature with an Ed25519 public key. It must not throw for any input.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public delegate bool SignatureCheck(ReadOnlySpan<byte> key, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature);
+internal delegate bool SignatureCheck(ReadOnlySpan<byte> key, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature);
 
 /// <summary>A client's permissions.</summary>
 [Flags]

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 using HotStuff.Consensus;
 
@@ -9,8 +8,7 @@ namespace HotStuff.StateMachine;
 /// Encoding: a reserved 16-byte prefix, then the kind (1 byte). Using a grant adds the client key's signature (64) and the grant. Revoking
 /// adds the client key (32).
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class RightsCommand
+internal static class RightsCommand
 {
     /// <summary>Denial for a session that never presented a grant, or was evicted.</summary>
     public const string NoGrant = "the session uses no grant: give the client its key and grant";

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
@@ -7,8 +6,7 @@ namespace HotStuff.Storage;
 /// <summary>A complete stored snapshot.</summary>
 /// <param name="Manifest">Its manifest.</param>
 /// <param name="Certificate">Checkpoint certificate, if known.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoredSnapshot(SnapshotManifest Manifest, CheckpointCertificate? Certificate)
+internal sealed record StoredSnapshot(SnapshotManifest Manifest, CheckpointCertificate? Certificate)
 {
     /// <summary>Last included block's height.</summary>
     public Height Height => Manifest.Height;
@@ -18,8 +16,7 @@ public sealed record StoredSnapshot(SnapshotManifest Manifest, CheckpointCertifi
 /// Storage for complete snapshots and one partial download. Corrupt snapshots count as missing, since they are replaceable. Thread-safe;
 /// chunk I/O is slow.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISnapshotStore
+internal interface ISnapshotStore
 {
     /// <summary>Complete snapshots, lowest first.</summary>
     IReadOnlyList<StoredSnapshot> All { get; }
@@ -64,8 +61,7 @@ public interface ISnapshotStore
 }
 
 /// <summary>Writer of a local snapshot. Not thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISnapshotWriter : IDisposable
+internal interface ISnapshotWriter : IDisposable
 {
     /// <summary>Bytes written.</summary>
     long Size { get; }
@@ -80,8 +76,7 @@ public interface ISnapshotWriter : IDisposable
 }
 
 /// <summary>A snapshot download, resumable after crashes. Not thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IPartialSnapshot : IDisposable
+internal interface IPartialSnapshot : IDisposable
 {
     /// <summary>Expected manifest.</summary>
     SnapshotManifest Manifest { get; }

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Security.Cryptography;
 using HotStuff.Consensus;
 
@@ -10,8 +9,7 @@ namespace HotStuff.Storage;
 /// Digests of a snapshot's chunks (<see cref="ProtocolLimits.SnapshotChunkBytes"/>), making each verifiable alone. Replicas sign its
 /// <see cref="Digest"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotManifest
+internal sealed class SnapshotManifest
 {
     /// <summary>Largest snapshot that fits one array (<see cref="ISnapshotStore.ReadAll"/>).</summary>
     public const int MaxBytes = int.MaxValue - 64;
@@ -46,7 +44,6 @@ public sealed class SnapshotManifest
     public long Size { get; }
 
     /// <summary>Legacy <see cref="Size"/>, valid up to <see cref="MaxBytes"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public int Length => (int)Math.Min(Size, int.MaxValue);
 
     /// <summary>Bytes per chunk, except the last.</summary>
@@ -90,7 +87,6 @@ public sealed class SnapshotManifest
     public int LengthOf(int chunk) => (int)Math.Min(ChunkBytes, Size - StartOf(chunk));
 
     /// <summary>Legacy <see cref="StartOf"/> and <see cref="LengthOf"/>, valid up to <see cref="MaxBytes"/>.</summary>
-    [EditorBrowsable(EditorBrowsableState.Never)]
     public (int Start, int Length) RangeOf(int chunk) => (checked((int)StartOf(chunk)), LengthOf(chunk));
 
     /// <summary>Whether the bytes match the chunk.</summary>

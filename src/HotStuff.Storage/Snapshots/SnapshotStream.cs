@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
 /// <summary>Streams a snapshot, buffering one chunk.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotStream : Stream
+internal sealed class SnapshotStream : Stream
 {
     private readonly Func<int, ReadOnlyMemory<byte>?> _readChunk;
     private readonly SnapshotManifest _manifest;

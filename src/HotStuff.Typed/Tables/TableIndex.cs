@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Typed;
 
 /// <summary>An index of rows, with a key of any type.</summary>
 /// <typeparam name="TRow">The type of the table's rows.</typeparam>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract class TableIndex<TRow>
 {
     private protected TableIndex(IndexDeclaration declaration) => Declaration = declaration;

@@ -32,7 +32,7 @@ public class VariantTests
     [InlineData(Phase.Prepare, 0, false, 5)]
     [InlineData(Phase.PreCommit, 5, false, 5)]
     [InlineData(Phase.Commit, 5, true, 6)]
-    public void In_basic_a_pre_commit_certificate_locks_and_a_commit_certificate_decides_and_ends_the_view(Phase phase, int locked, bool decides, int view)
+    internal void In_basic_a_pre_commit_certificate_locks_and_a_commit_certificate_decides_and_ends_the_view(Phase phase, int locked, bool decides, int view)
     {
         var rules = new BasicRules();
         var tree = new BlockTree(_inputs.Genesis);

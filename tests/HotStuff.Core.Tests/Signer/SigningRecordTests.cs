@@ -74,7 +74,7 @@ public sealed class SigningRecordTests
     [Theory]
     [InlineData(Phase.Generic)]
     [InlineData(Phase.Prepare)]
-    public void A_proposal_is_also_the_vote_for_its_block(Phase first)
+    internal void A_proposal_is_also_the_vote_for_its_block(Phase first)
     {
         Signed(Proposal(view: 5));
         var before = _record;

@@ -16,7 +16,7 @@ public sealed class BlockFilesTests : IDisposable
     [Theory]
     [InlineData(Durability.Fsync)]
     [InlineData(Durability.Os)]
-    public void Large_blocks_are_not_in_the_log_and_survive_a_restart_with_any_durability(Durability later)
+    internal void Large_blocks_are_not_in_the_log_and_survive_a_restart_with_any_durability(Durability later)
     {
         var blocks = After(GenesisBlock, 6, Large);
         using (var store = Open())

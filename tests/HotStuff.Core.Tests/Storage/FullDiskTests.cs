@@ -14,7 +14,7 @@ public sealed class FullDiskTests : IDisposable
     [InlineData(Durability.Fsync)]
     [InlineData(Durability.Os)]
     [Trait("Run", "long")]
-    public void A_full_disk_gives_a_one_line_error_and_loses_no_earlier_write(Durability durability)
+    internal void A_full_disk_gives_a_one_line_error_and_loses_no_earlier_write(Durability durability)
     {
         using var disk = SmallDisk.Mount(Path.Combine(_directory, "mount"), "24m");
         var data = Path.Combine(disk.Path, "data");

@@ -9,7 +9,7 @@ namespace HotStuff.Storage.Tests;
 public sealed class RocksDbStoreOfFormat1Tests : RocksDbStoreTests
 {
     public RocksDbStoreOfFormat1Tests()
-        : base(Durability.Fsync) => Formats = Formats.Unsigned;
+        : base(withFsync: true) => Formats = Formats.Unsigned;
 
     private protected override IReplicaStore Open()
     {

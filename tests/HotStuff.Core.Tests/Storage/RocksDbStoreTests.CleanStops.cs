@@ -61,7 +61,7 @@ public abstract partial class RocksDbStoreTests
             File.SetLastWriteTimeUtc(file, original.LastWriteTimeUtc);
         }
 
-        using (var restored = ReplicaStores.Open(copy, durability, Chain, Limits))
+        using (var restored = ReplicaStores.Open(copy, _durability, Chain, Limits))
             Assert.False(restored.WasStoppedCleanly);
         Assert.True(Store.WasStoppedCleanly);
     }

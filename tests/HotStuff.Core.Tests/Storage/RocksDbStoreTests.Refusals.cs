@@ -11,7 +11,7 @@ public abstract partial class RocksDbStoreTests
     [Trait("Run", "long")]
     public async Task A_store_that_another_process_has_open_is_refused()
     {
-        using var child = ChildProcess.Start("hold", Data, durability);
+        using var child = ChildProcess.Start("hold", Data, _durability);
         Assert.Equal("open", await child.ReadLineAsync());
         AssertRefused("is in use by another process", Data);
     }
@@ -26,30 +26,30 @@ public abstract partial class RocksDbStoreTests
     [Fact]
     public void A_store_of_another_chain_is_refused()
     {
-        ReplicaStores.Open(Data, durability, OtherChain, Limits).Dispose();
+        ReplicaStores.Open(Data, _durability, OtherChain, Limits).Dispose();
         AssertRefused($"belongs to chain {OtherChain}, not to chain {Chain}", Data);
     }
 
     [Fact]
     public void A_store_of_another_replica_is_refused()
     {
-        ReplicaStores.Open(Data, durability, Chain, new ReplicaId(1), Limits).Dispose();
+        ReplicaStores.Open(Data, _durability, Chain, new ReplicaId(1), Limits).Dispose();
 
-        var refused = Assert.Throws<StoreException>(() => ReplicaStores.Open(Data, durability, Chain, new ReplicaId(0), Limits));
+        var refused = Assert.Throws<StoreException>(() => ReplicaStores.Open(Data, _durability, Chain, new ReplicaId(0), Limits));
 
         Assert.True(refused.IsWrongDirectory);
         Assert.Contains("belongs to replica r1, not to r0: start with the key file of r1", refused.Message, StringComparison.Ordinal);
-        ReplicaStores.Open(Data, durability, Chain, new ReplicaId(1), Limits).Dispose();
+        ReplicaStores.Open(Data, _durability, Chain, new ReplicaId(1), Limits).Dispose();
     }
 
     [Fact]
     public void A_store_without_a_replica_id_belongs_to_the_first_replica_that_opens_it()
     {
-        ReplicaStores.Open(Data, durability, Chain, Limits).Dispose();
-        ReplicaStores.Open(Data, durability, Chain, new ReplicaId(2), Limits).Dispose();
+        ReplicaStores.Open(Data, _durability, Chain, Limits).Dispose();
+        ReplicaStores.Open(Data, _durability, Chain, new ReplicaId(2), Limits).Dispose();
 
-        Assert.Throws<StoreException>(() => ReplicaStores.Open(Data, durability, Chain, new ReplicaId(0), Limits));
-        ReplicaStores.Open(Data, durability, Chain, Limits).Dispose();
+        Assert.Throws<StoreException>(() => ReplicaStores.Open(Data, _durability, Chain, new ReplicaId(0), Limits));
+        ReplicaStores.Open(Data, _durability, Chain, Limits).Dispose();
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public abstract partial class RocksDbStoreTests
     public void A_missing_directory_setting_is_refused() =>
         Assert.Contains(
             "needs a data directory",
-            Assert.Throws<StoreException>(() => ReplicaStores.Open("", durability, Chain, Limits)).Message,
+            Assert.Throws<StoreException>(() => ReplicaStores.Open("", _durability, Chain, Limits)).Message,
             StringComparison.Ordinal);
 
     [Fact]

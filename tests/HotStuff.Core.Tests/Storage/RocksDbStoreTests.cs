@@ -5,7 +5,7 @@ using static HotStuff.Storage.Tests.Chains;
 
 namespace HotStuff.Storage.Tests;
 
-public sealed class RocksDbStoreWithoutFsyncTests() : RocksDbStoreTests(Durability.Os)
+public sealed class RocksDbStoreWithoutFsyncTests() : RocksDbStoreTests(withFsync: false)
 {
     [Fact]
     [Trait("Run", "long")]
@@ -29,13 +29,14 @@ public sealed class RocksDbStoreWithoutFsyncTests() : RocksDbStoreTests(Durabili
 /// <summary>
 /// The guarantees of a store on disk beyond <see cref="ReplicaStoreContract"/>: it survives a stop or a crash, or reports why not.
 /// </summary>
-public abstract partial class RocksDbStoreTests(Durability durability) : ReplicaStoreContract
+public abstract partial class RocksDbStoreTests(bool withFsync) : ReplicaStoreContract
 {
+    private readonly Durability _durability = withFsync ? Durability.Fsync : Durability.Os;
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("hotstuff-store-");
 
     private protected string Data => Path.Combine(_directory.FullName, "data");
 
-    private protected override IReplicaStore Open() => ReplicaStores.Open(Data, durability, Chain, Limits);
+    private protected override IReplicaStore Open() => ReplicaStores.Open(Data, _durability, Chain, Limits);
 
     protected override void CleanUp() => _directory.Delete(recursive: true);
 
@@ -85,7 +86,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
         Store.Snapshots.Write(manifest, new(contents));
         Close();
 
-        using var store = ReplicaStores.Open(Data, durability, Chain, Limits with { MaxBlockBytes = 1024, MaxCommandBytes = 100 });
+        using var store = ReplicaStores.Open(Data, _durability, Chain, Limits with { MaxBlockBytes = 1024, MaxCommandBytes = 100 });
 
         Assert.Equal(50_000, Assert.Single(store.FindCommitted(new Height(1))!.Segments).Body.Length - 3);
         Assert.Equal(contents, store.Snapshots.ReadAll(Assert.Single(store.Snapshots.All).Manifest.Digest));
@@ -180,7 +181,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
         if (reason == "close")
             Close();
 
-        using var copy = ReplicaStores.Open(CopyData("copy"), durability, Chain, Limits);
+        using var copy = ReplicaStores.Open(CopyData("copy"), _durability, Chain, Limits);
         Assert.Equal(new Height(1), copy.CommittedHeight);
     }
 
@@ -246,7 +247,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
                 using (var end = File.OpenWrite(Path.Combine(copy, Path.GetFileName(log))))
                     end.SetLength(least + (long)((end.Length - least) * part));
 
-                using var store = ReplicaStores.Open(copy, durability, Chain, Limits);
+                using var store = ReplicaStores.Open(copy, _durability, Chain, Limits);
                 var votes = store.LoadRecord()?.LastVote!.Statement.View.Number ?? 0;
                 var commits = store.CommittedHeight.Number;
                 Assert.InRange(commits, Math.Max(0, votes - 3), Math.Max(0, votes - 2));
@@ -258,7 +259,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
                 var next = blocks[Math.Min((int)votes, blocks.Length - 1)];
                 store.Persist(RecordOf(next), next);
                 store.Dispose();
-                using var again = ReplicaStores.Open(copy, durability, Chain, Limits);
+                using var again = ReplicaStores.Open(copy, _durability, Chain, Limits);
                 Assert.Equal(RecordOf(next), again.LoadRecord());
                 Assert.Equal(commits, again.CommittedHeight.Number);
             },
@@ -302,7 +303,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
         Assert.Throws<ObjectDisposedException>(() => store.Find(default));
     }
 
-    private ChildProcess StartWriter() => ChildProcess.Start(Limits.SignedCommands ? "write" : "write unsigned", Data, durability);
+    private ChildProcess StartWriter() => ChildProcess.Start(Limits.SignedCommands ? "write" : "write unsigned", Data, _durability);
 
     /// <summary>Creates a store as a binary of data format 1 does.</summary>
     private protected void CreateOfFormat1()
@@ -332,7 +333,7 @@ public abstract partial class RocksDbStoreTests(Durability durability) : Replica
 
     private protected void AssertRefused(string why, string directory)
     {
-        var message = Assert.Throws<StoreException>(() => ReplicaStores.Open(directory, durability, Chain, Limits)).Message;
+        var message = Assert.Throws<StoreException>(() => ReplicaStores.Open(directory, _durability, Chain, Limits)).Message;
         Assert.Contains(why, message, StringComparison.Ordinal);
         Assert.Contains(directory, message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', message);

@@ -32,7 +32,7 @@ public sealed class MayHaveRunTests
     [Theory]
     [InlineData(RejectReason.TooLarge)]
     [InlineData(RejectReason.BadSegment)]
-    public async Task A_command_that_all_reject_may_still_run_because_a_faulty_gateway_can_keep_it(RejectReason reason)
+    internal async Task A_command_that_all_reject_may_still_run_because_a_faulty_gateway_can_keep_it(RejectReason reason)
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
         cluster.Replicas.ForEach(replica => replica.OnSubmitted = (connection, segment) =>

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
 using HotStuff.Cluster;
+using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Transport;
@@ -35,15 +36,17 @@ internal sealed class FakeNode : IEpochNode, IEpochReplicas, IAsyncDisposable
 
     public string? DataDirectory { get; init; }
 
-    string? IOperatedNode.DataDirectory => DataDirectory;
+    OwnerNames IOperatedNode.Owners => Genesis.NamesIn(Configuration);
+
+    Validator IOperatedNode.Description => Configuration.Find(Self)!;
+
+    InspectedReplica? IOperatedNode.Inspected => null;
 
     ArchiveStatus? IOperatedNode.Archive => DataDirectory is null ? null : new(DataDirectory, new Height(7));
 
     long IOperatedNode.LastBackupSeconds => 1_800_000_000;
 
     public ConcurrentDictionary<Expiring, Func<DateTimeOffset>> Expiries { get; } = [];
-
-    ConcurrentDictionary<Expiring, Func<DateTimeOffset>> IOperatedNode.Expiries => Expiries;
 
     public string? SignerProblem { get; set; }
 
@@ -123,6 +126,8 @@ internal sealed class FakeNode : IEpochNode, IEpochReplicas, IAsyncDisposable
     public Task<PeersSnapshot> PeersAsync(CancellationToken cancellation) => Task.FromResult(Peers ?? new PeersSnapshot(
         Genesis.Validators.Where(validator => validator.Replica != Self).Select(validator => new PeerLink(
             new PeerAddress(validator.Replica, validator.Address.Host, validator.Address.Ports.Consensus), ActorRefs.Nobody, validator.Replica.Index != 3, default, default))));
+
+    public long ClientDisconnects(ClientDisconnect reason) => 0;
 
     public IReadOnlyList<BlockDescription> Blocks(int most) => [.. NewestBlocks.Take(most)];
 

@@ -1,23 +1,22 @@
-using System.ComponentModel;
 using System.Reflection;
 
 namespace HotStuff.Released.Tests;
 
-/// <summary>Keeps docs/reference/api.md equal to the types that editors suggest.</summary>
+/// <summary>Keeps docs/reference/api.md equal to the public types.</summary>
 public sealed class SupportedApiTests
 {
     [Fact]
-    public void Every_public_type_is_either_on_the_api_page_or_hidden_from_editors()
+    public void Every_public_type_is_on_the_api_page()
     {
         var listed = ListedTypes().ToList();
         var visible = Libraries()
             .SelectMany(library => library.GetExportedTypes())
-            .Where(type => !type.IsNested && !IsHidden(type))
+            .Where(type => !type.IsNested)
             .Select(NameOf)
             .ToList();
 
         var unlisted = visible.Except(listed).ToList();
-        Assert.True(unlisted.Count == 0, $"Add to docs/reference/api.md, or hide with EditorBrowsableState.Never: {string.Join(", ", unlisted)}");
+        Assert.True(unlisted.Count == 0, $"Add to docs/reference/api.md, or make internal: {string.Join(", ", unlisted)}");
         Assert.Equal(visible.Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
     }
 
@@ -35,9 +34,6 @@ public sealed class SupportedApiTests
         let name = Path.GetFileName(folder)
         where name != "HotStuff.Analyzers" && File.Exists(Path.Combine(folder, "PublicAPI.Shipped.txt"))
         select Assembly.Load(name);
-
-    private static bool IsHidden(Type type) =>
-        type.GetCustomAttribute<EditorBrowsableAttribute>(inherit: false) is { State: EditorBrowsableState.Never };
 
     private static string NameOf(Type type) => type.IsGenericType
         ? $"{type.FullName!.Split('`')[0]}<{string.Join(", ", type.GetGenericArguments().Select(argument => argument.Name))}>"

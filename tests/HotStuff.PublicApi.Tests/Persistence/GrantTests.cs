@@ -12,12 +12,10 @@ public sealed class GrantTests
     public async Task The_plugin_warns_weeks_before_its_grant_expires()
     {
         using var files = new TemporaryDirectory();
-        using var key = ClientKey.Create(files.File("key"));
-        var (genesis, _) = KeyGenerator.Create("shop", 1, new() { Limits = ChainOptions.Default.Limits with { Authorities = new([$"{key}"]) } });
+        var key = await GrantCommands.CreateKeyAsync(files.File("key"));
+        var (genesis, _) = KeyGenerator.Create("shop", 1, new() { Limits = ChainOptions.Default.Limits with { Authorities = new([key]) } });
         genesis.Save(files.File("genesis"));
-        GrantFile.Save(files.File("grant"), ClientGrant.Create(
-            genesis.ChainId, key.PublicKey.Span, key.PublicKey.Span, "shop", ClientRights.Read, "", DateTimeOffset.UtcNow.AddDays(25),
-            statement => key.Sign(statement)));
+        await GrantCommands.GrantAsync(key, files.File("key"), files.File("genesis"), files.File("grant"), $"{DateTime.UtcNow.AddDays(25):yyyy-MM-dd}");
         var folder = files.Path.Replace('\\', '/');
         using var system = ActorSystem.Create("shop", ConfigurationFactory.ParseString($$"""
             akka.persistence.hotstuff {

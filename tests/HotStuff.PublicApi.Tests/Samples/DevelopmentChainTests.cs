@@ -39,7 +39,7 @@ public sealed class DevelopmentChainTests : IDisposable
         File.Delete(_directory.File("replica.key"));
 
         Assert.Equal(_directory.File("developer.grant"), GrantOfHost());
-        Assert.Equal(new Settlement.Ledger().LatestVersion, EpochConfiguration.Of(Genesis.Load(_directory.File("genesis.json"))).StateMachineVersion);
+        Assert.Equal(new Settlement.Ledger().LatestVersion, (int?)JsonNode.Parse(File.ReadAllText(_directory.File("genesis.json")))!["stateMachineVersion"] ?? 1);
         Assert.Equal("settlement", (string?)JsonNode.Parse(File.ReadAllText(_directory.File("genesis.json")))!["stateMachine"]);
         Assert.Equal(64L << 30, Genesis.Load(_directory.File("genesis.json")).Limits.ResponseQuota);
     }

@@ -21,13 +21,13 @@ public sealed class KeyReplacementTests : IDisposable
     [Fact]
     public async Task A_debt_and_a_request_id_survive_a_new_key_a_restore_and_an_audit()
     {
-        var (beta, replacement) = (CreateKey("beta.key"), CreateKey("new.key"));
+        var (beta, replacement) = (await CreateKeyAsync("beta.key"), await CreateKeyAsync("new.key"));
         await RunAsync("member", "create", "alpha", "--host", "127.0.0.1", "--authority", "--base-port", $"{FreePorts.BasePort(2)}");
         await RunAsync("member", "assemble", "alpha.member.json", "--chain", "test", "--typed-format", "2", "--authorities", beta);
         await RunAsync("member", "check", "genesis.json");
-        var alpha = Grant("authority");
-        Grant("beta");
-        Grant("new");
+        var alpha = await GrantAsync("authority");
+        await GrantAsync("beta");
+        await GrantAsync("new");
         using var first = Start("data");
         await first.LineWithAsync("Application started");
         await AsAsync("beta", client => client.SendAsync(new SetLimit(alpha, 100)));
@@ -59,25 +59,18 @@ public sealed class KeyReplacementTests : IDisposable
         Task<Payment> PayAsync(string authority, string id) => AsAsync(authority, client => client.SendAsync(new Pay(beta, 25), id));
     }
 
-    private string CreateKey(string file)
-    {
-        using var key = ClientKey.Create(_directory.File(file));
-        return $"{key}";
-    }
+    private Task<string> CreateKeyAsync(string file) => GrantCommands.CreateKeyAsync(_directory.File(file));
 
-    /// <summary>Writes an authority's grant for its own key, and returns that key.</summary>
-    private string Grant(string authority)
-    {
-        using var key = ClientKey.Load(_directory.File($"{authority}.key"));
-        GrantFile.Save(_directory.File($"{authority}.grant"), ClientGrant.Create(
-            Genesis.Load(_directory.File("genesis.json")).ChainId, key.PublicKey.Span, key.PublicKey.Span, "service",
-            ClientRights.Read | ClientRights.Write, "", DateTimeOffset.MaxValue, statement => key.Sign(statement)));
-        return $"{key}";
-    }
+    /// <summary>Writes an authority's grant for a new client, and returns the authority's key.</summary>
+    private async Task<string> GrantAsync(string authority) => await GrantCommands.GrantAsync(
+        await CreateKeyAsync($"{authority}-client.key"),
+        _directory.File($"{authority}.key"),
+        _directory.File("genesis.json"),
+        _directory.File($"{authority}.grant"));
 
     private async Task<T> AsAsync<T>(string authority, Func<TypedClient, Task<T>> call)
     {
-        using var credentials = ClientCredentials.Load(_directory.File($"{authority}.key"), _directory.File($"{authority}.grant"));
+        using var credentials = ClientCredentials.Load(_directory.File($"{authority}-client.key"), _directory.File($"{authority}.grant"));
         await using var client = new ReconnectingClient(new ClientOptions { Genesis = Genesis.Load(_directory.File("genesis.json")), Credentials = credentials });
         return await call(new TypedClient(client));
     }

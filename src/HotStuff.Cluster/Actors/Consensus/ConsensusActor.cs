@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Consensus;
@@ -9,8 +8,7 @@ using HotStuff.Sync;
 namespace HotStuff.Cluster;
 
 /// <summary>Replaces the protocol's <paramref name="effects"/> with Byzantine behaviour, for demonstrations.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public delegate IEnumerable<Effect> EffectFilter(ReplicaEvent happened, ImmutableArray<Effect> effects);
+internal delegate IEnumerable<Effect> EffectFilter(ReplicaEvent happened, ImmutableArray<Effect> effects);
 
 /// <summary>An effect that an <see cref="EffectFilter"/> delays. It returns to the consensus actor as a message when it is due.</summary>
 internal sealed record DelayedEffect(TimeSpan After, Effect Effect) : Effect;
@@ -23,8 +21,7 @@ internal sealed record DelayedEffect(TimeSpan After, Effect Effect) : Effect;
 /// effects wait in a <see cref="GroupCommit"/> while the protocol continues. An exception stops the node, because its state cannot be
 /// trusted.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ConsensusActor : UntypedActor
+internal sealed class ConsensusActor : UntypedActor
 {
     private readonly HostRuntime _runtime = RuntimeSetup.Of(Context.System);
     private readonly long _started;

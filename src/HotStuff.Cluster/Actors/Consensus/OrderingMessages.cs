@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka.Actor;
 using HotStuff.Consensus;
 
@@ -19,8 +18,7 @@ internal sealed record VerifyAssembled(AssembledProposal Proposal) : IOwnedTraff
 
 /// <summary>An event caused by a peer. The consensus mailbox bounds these.</summary>
 /// <param name="Event">The event.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerEvent(ReplicaEvent Event) : IPeerTraffic, IOwnedTraffic
+internal sealed record PeerEvent(ReplicaEvent Event) : IPeerTraffic, IOwnedTraffic
 {
     internal TrafficOwner Owner { get; init; }
 
@@ -39,8 +37,7 @@ public sealed record PeerEvent(ReplicaEvent Event) : IPeerTraffic, IOwnedTraffic
 /// peer's mailbox share instead, and stay in order with that peer's other messages.
 /// </summary>
 /// <param name="Event">The event.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientEvent(ReplicaEvent.CommandsArrived Event) : IClientTraffic, IOwnedTraffic
+internal sealed record ClientEvent(ReplicaEvent.CommandsArrived Event) : IClientTraffic, IOwnedTraffic
 {
     /// <summary>Null for commands of this replica's own clients.</summary>
     internal TrafficOwner? Owner { get; init; }
@@ -55,5 +52,4 @@ public sealed record ClientEvent(ReplicaEvent.CommandsArrived Event) : IClientTr
 /// tolerates like message loss.
 /// </summary>
 /// <param name="Consensus">The consensus actor.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ConsensusReady(IActorRef Consensus);
+internal sealed record ConsensusReady(IActorRef Consensus);

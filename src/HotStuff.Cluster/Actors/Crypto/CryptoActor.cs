@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka.Actor;
 using HotStuff.Cluster.Clients;
 using HotStuff.Consensus;
@@ -10,8 +9,7 @@ namespace HotStuff.Cluster;
 /// Entry actor for peer messages. It decodes frames, drops unauthenticated messages, and verifies signatures and certificates. Queued
 /// frames are verified in parallel. It also combines shares for the consensus actor.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CryptoActor : UntypedActor
+internal sealed class CryptoActor : UntypedActor
 {
     private const int ParallelFrom = 4;
 

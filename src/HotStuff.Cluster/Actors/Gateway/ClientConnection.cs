@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
@@ -17,8 +16,7 @@ namespace HotStuff.Cluster.Clients;
 /// sends the responses.
 /// </remarks>
 #pragma warning disable CA1001 // No resources to free, and any thread may still cancel the source after the close.
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClientConnection
+internal sealed class ClientConnection
 #pragma warning restore CA1001
 {
     private readonly ClientListenerOptions _options;

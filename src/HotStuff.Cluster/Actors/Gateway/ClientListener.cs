@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using HotStuff.ClientProtocol;
@@ -10,8 +9,7 @@ namespace HotStuff.Cluster.Clients;
 /// The TCP listener for clients, which share no connections with replica traffic. Memory is bounded by the connection limit and each
 /// connection's buffers.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClientListener : IAsyncDisposable
+internal sealed class ClientListener : IAsyncDisposable
 {
     // Excess connections that stay open just to receive their rejection.
     private const int MaxRefusals = 64;

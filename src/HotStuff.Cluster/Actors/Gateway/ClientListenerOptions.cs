@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Security.Authentication;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -8,8 +7,7 @@ using HotStuff.Transport;
 namespace HotStuff.Cluster.Clients;
 
 /// <summary>Address and limits of the client port.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientListenerOptions
+internal sealed record ClientListenerOptions
 {
     private const int SmallSegmentBytes = 128 * 1024;
 
@@ -135,8 +133,7 @@ public sealed record ClientListenerOptions
 /// <param name="Verifier">The node's shared verifier, so commands are not verified again when they appear in a block.</param>
 /// <param name="Keys">The verifier's checker of session keys.</param>
 /// <param name="Height">The height of the last executed block; called on any thread.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ClientSignatures(IReplicaSigner Signer, MessageVerifier Verifier, IClientKeys Keys, Func<Height> Height)
+internal sealed record ClientSignatures(IReplicaSigner Signer, MessageVerifier Verifier, IClientKeys Keys, Func<Height> Height)
 {
     private volatile Tuple<IReplicaSigner, MessageVerifier> _current = Tuple.Create(Signer, Verifier);
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka.Actor;
 using Google.Protobuf;
 using HotStuff.Client;
@@ -14,8 +13,7 @@ namespace HotStuff.Cluster;
 /// The actor only routes messages. <see cref="ConnectedClients"/> knows the sessions, <see cref="BatchAdmission"/> their unanswered
 /// batches, and <see cref="ResultSender"/> signs the results.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GatewayActor : UntypedActor
+internal sealed class GatewayActor : UntypedActor
 {
     private static readonly TimeSpan SweepInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CreditInterval = TimeSpan.FromMilliseconds(50);

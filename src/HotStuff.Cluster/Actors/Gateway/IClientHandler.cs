@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Google.Protobuf;
 using HotStuff.Consensus;
 
@@ -8,8 +7,7 @@ namespace HotStuff.Cluster.Clients;
 /// Callbacks of a <see cref="ClientListener"/>. Calls are sequential and ordered for one connection, and concurrent across connections.
 /// They must not block or throw: post a message and return.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IClientHandler
+internal interface IClientHandler
 {
     /// <summary>
     /// A session has opened, by a valid Hello or, with signed commands, by proof of the session key. A session may use several connections.
@@ -45,8 +43,7 @@ public interface IClientHandler
 }
 
 /// <summary>Outcome of a query. The values are part of the wire format.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum QueryOutcome
+internal enum QueryOutcome
 {
     /// <summary>The state machine answered.</summary>
     Answered = 0,
@@ -62,8 +59,7 @@ public enum QueryOutcome
 }
 
 /// <summary>Why a client's connection ended; each is counted (<see cref="ClientListener.Disconnects"/>).</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum ClientDisconnect
+internal enum ClientDisconnect
 {
     /// <summary>The client disconnected, or the network failed.</summary>
     Gone,

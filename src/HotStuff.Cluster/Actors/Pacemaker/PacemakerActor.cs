@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Consensus;
@@ -14,8 +13,7 @@ namespace HotStuff.Cluster;
 /// A tick carries its epoch and view, so the protocol can ignore late ones. Every view restarts a timer, so the actor reuses one timer of
 /// each kind instead of Akka's, which allocate.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PacemakerActor : UntypedActor
+internal sealed class PacemakerActor : UntypedActor
 {
     // Resolution of the system's timers.
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(1);

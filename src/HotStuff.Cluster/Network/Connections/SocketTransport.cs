@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
@@ -14,8 +13,7 @@ namespace HotStuff.Cluster;
 /// bounds each peer's send buffer.
 /// </summary>
 #pragma warning disable CA1001 // The cancellation source holds nothing to free; Shutdown frees the rest.
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SocketTransport : Akka.Remote.Transport.Transport
+internal sealed class SocketTransport : Akka.Remote.Transport.Transport
 #pragma warning restore CA1001
 {
     private readonly TimeSpan _connectionTimeout;

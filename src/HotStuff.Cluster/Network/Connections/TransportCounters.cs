@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using Akka.Actor;
 
 namespace HotStuff.Cluster;
 
 /// <summary>Why network input was rejected.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum TransportRefusal
+internal enum TransportRefusal
 {
     /// <summary>The connection limit was exceeded. Disconnects.</summary>
     TooManyConnections,
@@ -62,8 +60,7 @@ public enum TransportRefusal
 }
 
 /// <summary>Cumulative transport counters. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class TransportCounters : IExtension
+internal sealed class TransportCounters : IExtension
 {
     private readonly long[] _refused = new long[Enum.GetValues<TransportRefusal>().Length];
     private long _unsent;

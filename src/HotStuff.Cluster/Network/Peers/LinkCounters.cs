@@ -1,10 +1,7 @@
-using System.ComponentModel;
-
 namespace HotStuff.Cluster;
 
 /// <summary>Why a handshake message was rejected.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum LinkRefusal
+internal enum LinkRefusal
 {
     /// <summary>The sender is not another validator.</summary>
     NotAPeer,
@@ -26,8 +23,7 @@ public enum LinkRefusal
 }
 
 /// <summary>Counts rejected handshake messages. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LinkCounters
+internal sealed class LinkCounters
 {
     private readonly long[] _refused = new long[Enum.GetValues<LinkRefusal>().Length];
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Consensus;
@@ -16,8 +15,7 @@ namespace HotStuff.Cluster;
 /// go only to the peer's known address. Work per peer and interval is bounded. Forged challenges do not use that budget, and forgers are
 /// disconnected (<see cref="IFrameSource"/>).
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeersActor : UntypedActor, IWithTimers
+internal sealed class PeersActor : UntypedActor, IWithTimers
 {
     /// <summary>The first retry interval of unanswered challenges. Large clusters back off from it.</summary>
     public static readonly TimeSpan HelloInterval = TimeSpan.FromMilliseconds(500);

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Akka.Actor;
 using HotStuff.Consensus;
 
@@ -9,8 +8,7 @@ namespace HotStuff.Cluster;
 /// <param name="Replica">Its id.</param>
 /// <param name="Host">Its host name or IP address.</param>
 /// <param name="Port">Its consensus port.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerAddress(ReplicaId Replica, string Host, int Port);
+internal sealed record PeerAddress(ReplicaId Replica, string Host, int Port);
 
 /// <summary>State of the link to a peer.</summary>
 /// <param name="Address">The peer's address.</param>
@@ -18,8 +16,7 @@ public sealed record PeerAddress(ReplicaId Replica, string Host, int Port);
 /// <param name="Proven">Whether it is authenticated.</param>
 /// <param name="Expected">Its token, valid once it is authenticated.</param>
 /// <param name="Own">Our token for this peer.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeerLink(PeerAddress Address, IActorRef Target, bool Proven, UInt128 Expected, UInt128 Own)
+internal sealed record PeerLink(PeerAddress Address, IActorRef Target, bool Proven, UInt128 Expected, UInt128 Own)
 {
     /// <summary>Whether the peer never connected or has disconnected.</summary>
     internal bool IsDisconnected { get; init; }
@@ -39,8 +36,7 @@ public sealed record PeerLink(PeerAddress Address, IActorRef Target, bool Proven
 }
 
 /// <summary>Immutable, thread-safe snapshot of all links.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeersSnapshot
+internal sealed class PeersSnapshot
 {
     private readonly Dictionary<ReplicaId, PeerLink> _links;
 
@@ -84,8 +80,7 @@ public sealed class PeersSnapshot
 
 /// <summary>Notification sent on subscription and whenever a link changes.</summary>
 /// <param name="Peers">The current links.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PeersChanged(PeersSnapshot Peers)
+internal sealed record PeersChanged(PeersSnapshot Peers)
 {
     /// <summary>The peer that is next to be resent this replica's certificates; null on a link change.</summary>
     internal ReplicaId? NextResend { get; init; }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
@@ -8,16 +7,14 @@ using AkkaTransport = Akka.Remote.Transport.Transport;
 namespace HotStuff.Cluster;
 
 /// <summary>Provides the <see cref="PeerGate"/> for <c>akka.remote.adapters</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PeerGateProvider : ITransportAdapterProvider
+internal sealed class PeerGateProvider : ITransportAdapterProvider
 {
     /// <inheritdoc/>
     public AkkaTransport Create(AkkaTransport wrappedTransport, ExtendedActorSystem system) => new PeerGate(wrappedTransport, system);
 }
 
 /// <summary>Provides the <see cref="OpsGate"/> for <c>akka.remote.adapters</c>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class OpsGateProvider : ITransportAdapterProvider
+internal sealed class OpsGateProvider : ITransportAdapterProvider
 {
     /// <inheritdoc/>
     public AkkaTransport Create(AkkaTransport wrappedTransport, ExtendedActorSystem system) => new OpsGate(wrappedTransport, system);
@@ -27,8 +24,7 @@ public sealed class OpsGateProvider : ITransportAdapterProvider
 /// Runs actors on the sender's thread to avoid a wake-up. It suits short, non-blocking actor runs, as in Akka.Remote's outbound actors.
 /// </summary>
 /// <remarks>Nested actor runs are queued, so the stack does not grow. An actor still runs on one thread at a time.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CallerRunsExecutor(Config config, IDispatcherPrerequisites prerequisites)
+internal sealed class CallerRunsExecutor(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {
     /// <inheritdoc/>
@@ -36,8 +32,7 @@ public sealed class CallerRunsExecutor(Config config, IDispatcherPrerequisites p
 }
 
 /// <summary>Runs non-blocking actors on the reader thread that received their message, or else on the pool.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ReaderRunsExecutor(Config config, IDispatcherPrerequisites prerequisites)
+internal sealed class ReaderRunsExecutor(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {
     /// <inheritdoc/>
@@ -45,8 +40,7 @@ public sealed class ReaderRunsExecutor(Config config, IDispatcherPrerequisites p
 }
 
 /// <summary>Runs actors as <see cref="BlockingWork"/>, except for actor runs that <see cref="InlineRuns.TellLast"/> causes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class PoolRunsExecutor(Config config, IDispatcherPrerequisites prerequisites)
+internal sealed class PoolRunsExecutor(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {
     /// <inheritdoc/>

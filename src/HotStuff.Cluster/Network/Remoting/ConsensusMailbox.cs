@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Dispatch;
@@ -13,8 +12,7 @@ namespace HotStuff.Cluster;
 /// (<see cref="MailboxDrops"/>).
 /// </summary>
 /// <remarks>Local messages (timers, replies) are unbounded: losing one would stall the protocol, and they arrive only on request.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ConsensusMailbox(Settings settings, Config config)
+internal sealed class ConsensusMailbox(Settings settings, Config config)
     : MailboxType(settings, config), IProducesMessageQueue<ConsensusMailbox.Queue>
 {
     private readonly int _maxPeer = config.GetInt("max-peer-messages");
@@ -153,8 +151,7 @@ public sealed class ConsensusMailbox(Settings settings, Config config)
 }
 
 /// <summary>Counts the messages dropped by a system's mailboxes.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class MailboxDrops : IExtension
+internal sealed class MailboxDrops : IExtension
 {
     private long _peer;
     private long _client;

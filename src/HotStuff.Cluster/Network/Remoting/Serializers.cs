@@ -1,5 +1,4 @@
 using System.Collections.Frozen;
-using System.ComponentModel;
 using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Configuration;
@@ -12,8 +11,7 @@ namespace HotStuff.Cluster;
 /// The consensus system's only serializer for peer messages. It passes bytes unchanged, from <see cref="WireEncoder"/> and into
 /// <see cref="InboundFrame"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WireSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
+internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     /// <summary>The identifier on the wire; it never changes.</summary>
     public const int WireIdentifier = 4711;
@@ -41,8 +39,7 @@ public sealed class WireSerializer(ExtendedActorSystem system) : SerializerWithS
 /// Akka's miscellaneous serializer, restricted to the configured <c>inbound-manifests</c>. Other manifests carry nested payloads or HOCON,
 /// which can overflow the stack.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class GuardedMiscSerializer(ExtendedActorSystem system, Config config) : SerializerWithStringManifest(system)
+internal sealed class GuardedMiscSerializer(ExtendedActorSystem system, Config config) : SerializerWithStringManifest(system)
 {
     private readonly MiscMessageSerializer _inner = new(system);
     private readonly FrozenSet<string> _inbound = config.GetStringList("inbound-manifests").ToFrozenSet(StringComparer.Ordinal);
@@ -66,8 +63,7 @@ public sealed class GuardedMiscSerializer(ExtendedActorSystem system, Config con
 /// Takes over the <c>identifier</c> of a serializer that decodes sender-chosen types, and rejects everything. Its string manifest keeps
 /// Akka from resolving types. Akka drops rejected messages and continues.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RejectSerializer(ExtendedActorSystem system, Config config) : SerializerWithStringManifest(system)
+internal sealed class RejectSerializer(ExtendedActorSystem system, Config config) : SerializerWithStringManifest(system)
 {
     /// <inheritdoc/>
     public override int Identifier { get; } = config.GetInt("identifier");

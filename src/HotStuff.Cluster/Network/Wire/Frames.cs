@@ -1,27 +1,22 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
 /// <summary>Marks messages for <see cref="WireSerializer"/>, the consensus system's only serializer binding.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IWireMessage;
+internal interface IWireMessage;
 
 /// <summary>Marks messages that count against a mailbox's peer limit.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IPeerTraffic
+internal interface IPeerTraffic
 {
     /// <summary>Bytes retained in memory; 0 if negligible.</summary>
     int Size => 0;
 }
 
 /// <summary>Marks low-priority messages that count against a mailbox's client limit.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IClientTraffic;
+internal interface IClientTraffic;
 
 /// <summary>An encoded message. Serializing returns the same array, so a broadcast is encoded once.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class OutboundFrame(string manifest, byte[] bytes) : IWireMessage
+internal sealed class OutboundFrame(string manifest, byte[] bytes) : IWireMessage
 {
     /// <summary>One of <see cref="Manifests"/>.</summary>
     public string Manifest { get; } = manifest;
@@ -50,8 +45,7 @@ public sealed class OutboundFrame(string manifest, byte[] bytes) : IWireMessage
 }
 
 /// <summary>A raw received message. <see cref="WireDecoder"/> decodes it later, outside the transport.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class InboundFrame(string manifest, ReadOnlyMemory<byte> bytes) : IPeerTraffic, IOwnedTraffic
+internal sealed class InboundFrame(string manifest, ReadOnlyMemory<byte> bytes) : IPeerTraffic, IOwnedTraffic
 {
     /// <summary>The claimed message kind.</summary>
     public string Manifest { get; } = manifest;
@@ -71,8 +65,7 @@ public sealed class InboundFrame(string manifest, ReadOnlyMemory<byte> bytes) : 
 }
 
 /// <summary>Derives all wire size limits from an epoch's limits.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class WireLimits
+internal static class WireLimits
 {
     /// <summary>
     /// Overhead beside one block: three certificates or signatures, plus protobuf and Akka framing (a few hundred bytes, with host names up

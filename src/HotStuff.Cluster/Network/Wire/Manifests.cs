@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
 /// <summary>Frame kinds: a letter and an encoding version. All replicas must read a version before any writes it.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class Manifests
+internal static class Manifests
 {
     /// <summary>A leader's block.</summary>
     public const string Proposal = "P1";

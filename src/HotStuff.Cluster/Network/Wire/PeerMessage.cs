@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
@@ -7,8 +6,7 @@ namespace HotStuff.Cluster;
 /// <summary>
 /// A well-formed peer message, with lengths, counts and indexes in bounds. Signatures, certificates and tokens are unverified.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record PeerMessage : IPeerTraffic, IOwnedTraffic
+internal abstract record PeerMessage : IPeerTraffic, IOwnedTraffic
 {
     /// <summary>The claimed sender; always a known replica.</summary>
     public abstract ReplicaId From { get; }
@@ -38,8 +36,7 @@ public abstract record PeerMessage : IPeerTraffic, IOwnedTraffic
 /// <summary>A message authenticated by the sender's handshake token (see <see cref="PeersSnapshot"/>).</summary>
 /// <param name="Token">The secret for one direction of one link.</param>
 /// <param name="From">The sender.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record TokenMessage(UInt128 Token, ReplicaId From) : PeerMessage
+internal abstract record TokenMessage(UInt128 Token, ReplicaId From) : PeerMessage
 {
     /// <inheritdoc/>
     public override ReplicaId From { get; } = From;
@@ -48,15 +45,13 @@ public abstract record TokenMessage(UInt128 Token, ReplicaId From) : PeerMessage
 }
 
 /// <summary>Commands forwarded to an upcoming leader: well-formed client batches, within block limits.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PassOn(UInt128 Token, ReplicaId From, ImmutableArray<CommandSegment> Segments) : TokenMessage(Token, From);
+internal sealed record PassOn(UInt128 Token, ReplicaId From, ImmutableArray<CommandSegment> Segments) : TokenMessage(Token, From);
 
 /// <summary>
 /// Asks for the block <paramref name="Head"/> and its ancestors higher than <paramref name="Above"/>. The size limit is positive, and the
 /// first block may exceed it.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BlockRequest(UInt128 Token, ReplicaId From, long Request, BlockId Head, Height Above, int MaxBytes)
+internal sealed record BlockRequest(UInt128 Token, ReplicaId From, long Request, BlockId Head, Height Above, int MaxBytes)
     : TokenMessage(Token, From);
 
 /// <summary>
@@ -64,8 +59,7 @@ public sealed record BlockRequest(UInt128 Token, ReplicaId From, long Request, B
 /// head. <paramref name="More"/> says that older requested blocks are available. A sender that pruned requested blocks adds its newest
 /// checkpoint.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record BlockResponse(
+internal sealed record BlockResponse(
     UInt128 Token,
     ReplicaId From,
     long Request,
@@ -78,35 +72,30 @@ public sealed record BlockResponse(
 /// Asks for committed blocks from the height <paramref name="First"/> on. Both limits are positive, and the first block may exceed the size
 /// limit.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RangeRequest(UInt128 Token, ReplicaId From, long Request, Height First, int Count, int MaxBytes)
+internal sealed record RangeRequest(UInt128 Token, ReplicaId From, long Request, Height First, int Count, int MaxBytes)
     : TokenMessage(Token, From);
 
 /// <summary>
 /// Answers a <see cref="RangeRequest"/>. The blocks are oldest first, with unchecked parent links; there are none if the sender has none
 /// with a certificate. The certificate is the last block's QC, or null without blocks.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record RangeResponse(
+internal sealed record RangeResponse(
     UInt128 Token, ReplicaId From, long Request, ImmutableArray<Unverified<Block>> Blocks, Unverified<QuorumCertificate>? Certificate)
     : TokenMessage(Token, From);
 
 /// <summary>An unverified checkpoint share.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record InboundCheckpointShare(UInt128 Token, Unverified<CheckpointShare> Message)
+internal sealed record InboundCheckpointShare(UInt128 Token, Unverified<CheckpointShare> Message)
     : TokenMessage(Token, Message.Value.Share.Signer);
 
 /// <summary>A checkpoint certificate for a replica still collecting shares.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CheckpointNotice(UInt128 Token, ReplicaId From, Unverified<CheckpointCertificate> Certificate)
+internal sealed record CheckpointNotice(UInt128 Token, ReplicaId From, Unverified<CheckpointCertificate> Certificate)
     : TokenMessage(Token, From);
 
 /// <summary>
 /// Requests a piece of a snapshot's contents or manifest. <paramref name="Snapshot"/> is the manifest's digest. <paramref name="Piece"/>
 /// counts from zero, in units of <see cref="ProtocolLimits.SnapshotChunkBytes"/>.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotRequest(UInt128 Token, ReplicaId From, long Request, Digest Snapshot, bool OfManifest, int Piece)
+internal sealed record SnapshotRequest(UInt128 Token, ReplicaId From, long Request, Digest Snapshot, bool OfManifest, int Piece)
     : TokenMessage(Token, From)
 {
     /// <summary>An untrusted request for entries of an incremental snapshot, in place of a piece; usually empty.</summary>
@@ -117,8 +106,7 @@ public sealed record SnapshotRequest(UInt128 Token, ReplicaId From, long Request
 /// Answers a <see cref="SnapshotRequest"/> with untrusted bytes, or none if the piece is unavailable. <paramref name="Total"/> is the
 /// claimed manifest length; 0 for content pieces.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record SnapshotResponse(UInt128 Token, ReplicaId From, long Request, ReadOnlyMemory<byte> Piece, int Total)
+internal sealed record SnapshotResponse(UInt128 Token, ReplicaId From, long Request, ReadOnlyMemory<byte> Piece, int Total)
     : TokenMessage(Token, From)
 {
     /// <inheritdoc/>
@@ -136,8 +124,7 @@ public sealed record SnapshotResponse(UInt128 Token, ReplicaId From, long Reques
 /// <param name="Nonce">The value to sign.</param>
 /// <param name="Version">The wire protocol version.</param>
 /// <param name="Signature">Identity signature over <see cref="SignedBytes.Hello"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Hello(ReplicaId From, ReplicaId To, UInt128 Instance, UInt128 Nonce, int Version, Signature Signature) : PeerMessage
+internal sealed record Hello(ReplicaId From, ReplicaId To, UInt128 Instance, UInt128 Nonce, int Version, Signature Signature) : PeerMessage
 {
     /// <summary>The current wire protocol version.</summary>
     public const int CurrentVersion = 2;
@@ -155,8 +142,7 @@ public sealed record Hello(ReplicaId From, ReplicaId To, UInt128 Instance, UInt1
 /// <param name="Token">The prover's token for this link.</param>
 /// <param name="Instance">The prover's instance.</param>
 /// <param name="Signature">Identity signature over <see cref="SignedBytes.LinkProof"/>.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record LinkProof(ReplicaId From, ReplicaId To, UInt128 Nonce, UInt128 Token, UInt128 Instance, Signature Signature)
+internal sealed record LinkProof(ReplicaId From, ReplicaId To, UInt128 Nonce, UInt128 Token, UInt128 Instance, Signature Signature)
     : PeerMessage
 {
     internal LinkFeatures Features { get; init; }

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Google.Protobuf;
 using HotStuff.Consensus;
 
@@ -8,8 +7,7 @@ namespace HotStuff.Cluster;
 /// Decodes untrusted frames. It never throws, and never indexes or allocates by a claimed value. It hashes block payloads, so it belongs in
 /// the crypto actor. Immutable and thread-safe.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WireDecoder
+internal sealed class WireDecoder
 {
     private static readonly Dictionary<string, MessageType> Types =
         Enum.GetValues<MessageType>().ToDictionary(WireCodec.ManifestOf, StringComparer.Ordinal);

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using Google.Protobuf;
 using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
 
 /// <summary>Encodes outbound messages. A broadcast is encoded once.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class WireEncoder
+internal static class WireEncoder
 {
     /// <summary>Encodes a message for one peer, with the token <see cref="PeerLink.Own"/>.</summary>
     public static OutboundFrame Encode(ConsensusMessage message, UInt128 token) =>

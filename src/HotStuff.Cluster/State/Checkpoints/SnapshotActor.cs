@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Consensus;
@@ -12,8 +11,7 @@ namespace HotStuff.Cluster;
 /// It prunes only below the previous certified checkpoint, so a slightly lagging replica still finds blocks. If a quorum certifies a
 /// different snapshot, this replica's state is wrong, and the executor replaces it with that snapshot.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotActor : UntypedActor, IWithTimers
+internal sealed class SnapshotActor : UntypedActor, IWithTimers
 {
     /// <summary>Limit of uncertified snapshots. They could pile up, because Byzantine replicas may withhold shares.</summary>
     public const int MostUncertified = 2;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 using Akka.Actor;
 using Akka.Event;
@@ -10,8 +9,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Cluster;
 
 /// <summary>Executes committed blocks in order and sends the results to the gateway. At start it replays stored blocks.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ExecutorActor : UntypedActor, IWithTimers
+internal sealed class ExecutorActor : UntypedActor, IWithTimers
 {
     // Lets several answers share a message.
     private static readonly TimeSpan MinQueryPause = TimeSpan.FromMilliseconds(5);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka.Actor;
 using HotStuff.Consensus;
 using HotStuff.Sync;
@@ -6,8 +5,7 @@ using HotStuff.Sync;
 namespace HotStuff.Cluster;
 
 /// <summary>Serves blocks and snapshot pieces to peers, at a limited rate for each peer.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BlockServerActor : UntypedActor, IWithTimers
+internal sealed class BlockServerActor : UntypedActor, IWithTimers
 {
     /// <summary>How many requests of one peer are answered in an <see cref="Interval"/>.</summary>
     public const int AnswersPerInterval = RequestQueues<Serve>.ServedPerInterval;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Consensus;
@@ -9,8 +8,7 @@ namespace HotStuff.Cluster;
 /// <summary>Carries out the effects of the catch-up state machine, and passes peers' requests to the block server.</summary>
 [System.Diagnostics.CodeAnalysis.SuppressMessage(
     "Design", "CA1001:Types that own disposable fields should be disposable", Justification = "PostStop disposes them.")]
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SyncActor : UntypedActor, IWithTimers
+internal sealed class SyncActor : UntypedActor, IWithTimers
 {
     private readonly SyncSetup _setup;
     private readonly IActorRef _server;

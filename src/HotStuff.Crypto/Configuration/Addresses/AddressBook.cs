@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>The latest address notice of each replica. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class AddressBook
+internal sealed class AddressBook
 {
     private ImmutableDictionary<ReplicaId, Entry> _notices = ImmutableDictionary<ReplicaId, Entry>.Empty;
 

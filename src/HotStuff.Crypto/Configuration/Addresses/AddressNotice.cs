@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text;
 using HotStuff.Consensus;
 
@@ -16,8 +15,7 @@ namespace HotStuff.Crypto;
 /// Encoding, big-endian: replica (4), number (8), consensus, client, management, HTTP and command ports (2 each), host length (1), ASCII
 /// host, signature (64).
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record AddressNotice(ReplicaId Replica, ReplicaAddress Address, long Number, Signature Signature)
+internal sealed record AddressNotice(ReplicaId Replica, ReplicaAddress Address, long Number, Signature Signature)
 {
     /// <summary>Maximum size of a notice, in bytes.</summary>
     public const int MaxBytes = Header + byte.MaxValue + Ed25519PublicKeys.SignatureSize;

@@ -4,7 +4,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto;
 
 /// <summary>Collects and authenticates messages, and detects equivocation.</summary>
-public sealed partial class Ceremony
+internal sealed partial class Ceremony
 {
     private Roster Roster => _roster!;
 

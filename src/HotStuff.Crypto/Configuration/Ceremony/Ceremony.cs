@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Bls12381;
 using HotStuff.Consensus;
 using HotStuff.Curves;
@@ -19,8 +18,7 @@ namespace HotStuff.Crypto;
 /// </remarks>
 /// <param name="state">The state of an operator that has published its enrolment.</param>
 /// <param name="board">The source of all operators' messages.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed partial class Ceremony(CeremonyState state, ICeremonyBoard board)
+internal sealed partial class Ceremony(CeremonyState state, ICeremonyBoard board)
 {
     private readonly SortedDictionary<ReplicaId, string> _disqualified = [];
     private readonly Dictionary<CeremonyRound, SortedDictionary<ReplicaId, CeremonyMessage>> _messages = [];

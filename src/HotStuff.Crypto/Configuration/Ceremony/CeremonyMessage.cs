@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 using NSec.Cryptography;
 
@@ -14,8 +13,7 @@ namespace HotStuff.Crypto;
 /// </param>
 /// <param name="Body">The payload.</param>
 /// <param name="Signature">Ed25519 over everything else, 128 hexadecimal digits.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CeremonyMessage(string Session, ReplicaId From, ImmutableArray<string> Seen, CeremonyBody Body, string Signature)
+internal sealed record CeremonyMessage(string Session, ReplicaId From, ImmutableArray<string> Seen, CeremonyBody Body, string Signature)
 {
     /// <summary>The message's round.</summary>
     public CeremonyRound Round => Body.Round;
@@ -42,8 +40,7 @@ public sealed record CeremonyMessage(string Session, ReplicaId From, ImmutableAr
 }
 
 /// <summary>Message payload, one type per round.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record CeremonyBody
+internal abstract record CeremonyBody
 {
     private CeremonyBody()
     {
@@ -111,14 +108,12 @@ public abstract record CeremonyBody
 /// <summary>A share that its dealer published.</summary>
 /// <param name="Receiver">The share's owner.</param>
 /// <param name="Share">64 hexadecimal digits.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct RevealedShare(ReplicaId Receiver, string Share);
+internal readonly record struct RevealedShare(ReplicaId Receiver, string Share);
 
 /// <summary>
 /// Rounds of distributed key generation. An operator publishes at most one message per round, after reading the previous round.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public enum CeremonyRound
+internal enum CeremonyRound
 {
     /// <summary>Operators publish identity key, encryption key, address and terms. These define the session.</summary>
     Roster,

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Security.Cryptography;
 using HotStuff.Bls12381;
 using HotStuff.Consensus;
@@ -10,8 +9,7 @@ namespace HotStuff.Crypto;
 /// One operator's private, immutable ceremony state. It is saved (<see cref="CeremonyStateFile"/>) before each message is published, so a
 /// restart never causes equivocation.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class CeremonyState
+internal sealed class CeremonyState
 {
     internal CeremonyState(
         byte[] identitySecret,

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Text.Json.Nodes;
 using HotStuff.Bls12381;
 
@@ -9,8 +8,7 @@ namespace HotStuff.Crypto;
 /// An operator's state as JSON, created with mode 0600. It holds secrets: keep it outside the exchange directory. It is obsolete after the
 /// ceremony.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class CeremonyStateFile
+internal static class CeremonyStateFile
 {
     private const int FileVersion = 1;
     private const int MaxFileBytes = 2 * ExchangeDirectory.MaxFileBytes;

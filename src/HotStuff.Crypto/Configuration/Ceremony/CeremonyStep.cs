@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>An operator's next step.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record CeremonyStep
+internal abstract record CeremonyStep
 {
     private CeremonyStep()
     {
@@ -42,8 +40,7 @@ public abstract record CeremonyStep
 /// <summary>A disqualified dealer.</summary>
 /// <param name="Dealer">The dealer.</param>
 /// <param name="Reason">A short explanation.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct Disqualification(ReplicaId Dealer, string Reason)
+internal readonly record struct Disqualification(ReplicaId Dealer, string Reason)
 {
     /// <inheritdoc/>
     public override string ToString() => $"{Dealer}: {Reason}";

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Bls12381;
 using HotStuff.Consensus;
 
@@ -10,8 +9,7 @@ namespace HotStuff.Crypto;
 /// <param name="Protocol">One of <see cref="ProtocolRules.Names"/>.</param>
 /// <param name="Leaders">One of <see cref="LeaderElections.Names"/>.</param>
 /// <param name="Limits">The protocol limits.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record CeremonyTerms(string Chain, int Replicas, string Protocol, string Leaders, ProtocolLimits Limits)
+internal sealed record CeremonyTerms(string Chain, int Replicas, string Protocol, string Leaders, ProtocolLimits Limits)
 {
     /// <summary>
     /// The signature scheme that the ceremony generates keys for. Without a ceremony, this scheme needs a trusted dealer.

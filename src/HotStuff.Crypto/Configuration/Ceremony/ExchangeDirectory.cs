@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>A directory of message files, such as <c>2-deal.replica-3.json</c>. Operators share it or exchange copies.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ExchangeDirectory(string path) : ICeremonyBoard
+internal sealed class ExchangeDirectory(string path) : ICeremonyBoard
 {
     /// <summary>Maximum file size in bytes.</summary>
     public const int MaxFileBytes = 1024 * 1024;
@@ -34,8 +32,7 @@ public sealed class ExchangeDirectory(string path) : ICeremonyBoard
 }
 
 /// <summary>Bulletin board for ceremony messages. It need not be trusted: messages are signed, and equivocation is detected.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ICeremonyBoard
+internal interface ICeremonyBoard
 {
     /// <summary>Reads an unverified message; null if absent.</summary>
     /// <exception cref="ConfigurationProblemException">The message is unreadable.</exception>

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
@@ -8,8 +7,7 @@ namespace HotStuff.Crypto;
 /// Validators, protocol and limits of one epoch. Epoch 0 comes from the genesis file; each later one was approved in its predecessor
 /// (<see cref="NextEpoch"/>). Immutable and valid by construction.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class EpochConfiguration
+internal sealed class EpochConfiguration
 {
     private readonly IdentityKeys _identities;
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using HotStuff.Consensus;
 
@@ -9,8 +8,7 @@ namespace HotStuff.Crypto;
 /// A proposed configuration and its approvals. It needs identity signatures from n-f validators of both the current and the next epoch.
 /// Immutable.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class NextEpoch
+internal sealed class NextEpoch
 {
     /// <summary>Maximum file size in bytes.</summary>
     public const int MaxFileBytes = 1024 * 1024;

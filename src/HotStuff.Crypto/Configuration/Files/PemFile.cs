@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using System.Text;
 
 namespace HotStuff.Crypto;
 
 /// <summary>A file with certificates or a key in PEM.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class PemFile
+internal static class PemFile
 {
     /// <summary>Reads the file's text.</summary>
     /// <exception cref="ConfigurationProblemException">The file is unreadable, too long or, on Unix, secret but not private.</exception>

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using System.Security.Cryptography;
 using System.Text;
 
 namespace HotStuff.Crypto;
 
 /// <summary>An owner-only file with an access token: one word of printable ASCII.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TokenFile
+internal static class TokenFile
 {
     /// <summary>Maximum token length, in characters.</summary>
     public const int MaxLength = 1024;

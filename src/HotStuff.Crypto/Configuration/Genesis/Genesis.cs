@@ -46,7 +46,7 @@ public sealed class Genesis
     public ProtocolLimits Limits => Terms.Limits;
 
     /// <summary>The validators, by index.</summary>
-    public ImmutableArray<Validator> Validators => Terms.Validators;
+    internal ImmutableArray<Validator> Validators => Terms.Validators;
 
     /// <summary>Group commitments in lower-case hex, if the scheme has any.</summary>
     public ImmutableArray<string> Commitments => Terms.Commitments;
@@ -58,7 +58,7 @@ public sealed class Genesis
     public ChainId ChainId => Terms.ChainId;
 
     /// <summary>The validator set of epoch 0.</summary>
-    public Committee Committee { get; }
+    internal Committee Committee { get; }
 
     internal EpochTerms Terms { get; }
 
@@ -76,7 +76,7 @@ public sealed class Genesis
 
     /// <summary>Creates a genesis in memory.</summary>
     /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
-    public static Genesis Create(
+    internal static Genesis Create(
         string chain,
         string protocol,
         string leaders,
@@ -105,7 +105,7 @@ public sealed class Genesis
     public void Save(string path) => ConfigurationFile.Replace(path, GenesisFile.Encode(this));
 
     /// <summary>Creates the validators' quorum signature scheme, with an optional cache of shares that are known to be valid.</summary>
-    public IQuorumScheme CreateScheme(IShareCache? known = null) => Terms.CreateScheme(Committee, known);
+    internal IQuorumScheme CreateScheme(IShareCache? known = null) => Terms.CreateScheme(Committee, known);
 
     /// <inheritdoc/>
     public override string ToString() => $"{Chain} ({ChainId}), {Validators.Length} validators";

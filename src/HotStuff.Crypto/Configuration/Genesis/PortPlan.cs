@@ -1,5 +1,3 @@
-using System.ComponentModel;
-
 namespace HotStuff.Crypto;
 
 /// <summary>The TCP ports of one replica, each 1 to 65535.</summary>
@@ -8,7 +6,6 @@ namespace HotStuff.Crypto;
 /// <param name="Client">Client sessions.</param>
 /// <param name="Http">Status page, metrics and health.</param>
 /// <param name="Command">Operator commands (<c>hotstuff pbm</c>).</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReplicaPorts(int Ops, int Consensus, int Client, int Http, int Command);
 
 /// <summary>

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
@@ -6,7 +5,6 @@ namespace HotStuff.Crypto;
 /// <summary>A replica's address, which can change without affecting its identity.</summary>
 /// <param name="Host">A host name or IP address.</param>
 /// <param name="Ports">Its ports.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaAddress(string Host, ReplicaPorts Ports)
 {
     /// <summary>Formats <c>host:port</c>, with IPv6 addresses in brackets.</summary>
@@ -21,5 +19,4 @@ public sealed record ReplicaAddress(string Host, ReplicaPorts Ports)
 /// <param name="IdentityKey">Its Ed25519 public key, for everything except signature shares: 64 hexadecimal digits, lower case.</param>
 /// <param name="ShareKey">Its public share key, in lower-case hex.</param>
 /// <param name="Address">Its address.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Validator(ReplicaId Replica, string IdentityKey, string ShareKey, ReplicaAddress Address);
+internal sealed record Validator(ReplicaId Replica, string IdentityKey, string ShareKey, ReplicaAddress Address);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Text.Json.Nodes;
 using HotStuff.Consensus;
 using NSec.Cryptography;
@@ -6,8 +5,7 @@ using NSec.Cryptography;
 namespace HotStuff.Crypto;
 
 /// <summary>Long-term key of a grant holder or an authority. Sessions use <see cref="ClientSigner"/> instead. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClientKey : IDisposable
+internal sealed class ClientKey : IDisposable
 {
     private const int FileVersion = 1;
     private const int MaxFileBytes = 4096;

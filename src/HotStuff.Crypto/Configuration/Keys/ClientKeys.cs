@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
@@ -8,8 +7,7 @@ namespace HotStuff.Crypto;
 /// five verifications and makes each later one seven times as fast. Other keys use libsodium, which accepts the same signatures.
 /// </summary>
 /// <remarks>Keeps at most <c>2 * Generation</c> keys, evicted as in <see cref="DigestCache"/>. A table takes 52 KiB.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClientKeys : IClientKeys
+internal sealed class ClientKeys : IClientKeys
 {
     private const int Generation = 128;
     private const int UsesBeforeTable = 8;
@@ -63,8 +61,7 @@ public sealed class ClientKeys : IClientKeys
 }
 
 /// <summary>Verifies client session signatures with the keys that accompany commands. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IClientKeys
+internal interface IClientKeys
 {
     /// <summary>Verifies a signature. Never throws on malformed input.</summary>
     bool Verify(ReadOnlySpan<byte> sessionKey, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature);

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 using NSec.Cryptography;
 
 namespace HotStuff.Crypto;
 
 /// <summary>A client session's ephemeral Ed25519 key, never stored. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClientSigner : IClientSigner, IDisposable
+internal sealed class ClientSigner : IClientSigner, IDisposable
 {
     private readonly Key _key;
 

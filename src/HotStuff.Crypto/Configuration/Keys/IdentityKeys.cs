@@ -1,19 +1,16 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>The validators' public identity keys. Immutable and thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IIdentityKeys
+internal interface IIdentityKeys
 {
     /// <summary>Verifies a replica's signature. Never throws on unknown replicas or malformed input.</summary>
     bool Verify(ReplicaId replica, ReadOnlySpan<byte> message, Signature signature);
 }
 
 /// <summary>Verifies identity signatures on proposals, replies and handshakes. Immutable and thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class IdentityKeys : IIdentityKeys
+internal sealed class IdentityKeys : IIdentityKeys
 {
     private readonly Ed25519PublicKeys _keys;
 

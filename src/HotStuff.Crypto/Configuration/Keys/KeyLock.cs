@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Microsoft.Win32.SafeHandles;
 
 namespace HotStuff.Crypto;
@@ -7,8 +6,7 @@ namespace HotStuff.Crypto;
 /// Stops two local processes from using one key file, which would cause equivocation. Locks a sibling file until disposal or process exit.
 /// The lock file is never deleted, because another process may be about to lock it. Copies of the key file have separate locks.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class KeyLock : IDisposable
+internal sealed class KeyLock : IDisposable
 {
     private const string Ending = ".lock";
     private const int ReadOnlyFileSystem = 30;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
@@ -7,8 +6,7 @@ namespace HotStuff.Crypto;
 /// Adds the signature shares that it creates to the verifier's cache, so they need no verification when they come back in quorums and
 /// certificates.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class RememberingSigner(IReplicaSigner signer, IShareCache known) : IReplicaSigner
+internal sealed class RememberingSigner(IReplicaSigner signer, IShareCache known) : IReplicaSigner
 {
     /// <inheritdoc/>
     public ReplicaId Replica => signer.Replica;

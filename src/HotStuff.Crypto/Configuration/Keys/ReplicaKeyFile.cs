@@ -42,7 +42,7 @@ public static class ReplicaKeyFile
 
     /// <summary>Loads the keys of an epoch's validator or observer.</summary>
     /// <exception cref="ConfigurationProblemException">As for the genesis overload.</exception>
-    public static ReplicaSigner Load(string path, EpochConfiguration configuration) => Load(path, configuration, hsm: null);
+    internal static ReplicaSigner Load(string path, EpochConfiguration configuration) => Load(path, configuration, hsm: null);
 
     internal static ReplicaSigner Load(string path, EpochConfiguration configuration, IHsm? hsm)
     {
@@ -57,7 +57,7 @@ public static class ReplicaKeyFile
 
     /// <summary>Loads keys of any epoch of the configuration's chain.</summary>
     /// <exception cref="ConfigurationProblemException">The file is unusable or belongs to another chain.</exception>
-    public static ReplicaSigner LoadOfAnyEpoch(string path, EpochConfiguration configuration)
+    internal static ReplicaSigner LoadOfAnyEpoch(string path, EpochConfiguration configuration)
     {
         ArgumentNullException.ThrowIfNull(configuration);
         return Read(path, configuration).CreateSigner();

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using System.Security.Cryptography;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>A replica's private keys: the share key for certificates, and the identity key for everything else.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReplicaKeys
 {
     /// <summary>Size of a private key in bytes.</summary>
@@ -42,7 +40,7 @@ public sealed class ReplicaKeys
 
     /// <summary>Generates one replica's keys. Schemes with commitments need <see cref="KeyGenerator"/> or a ceremony instead.</summary>
     /// <exception cref="ConfigurationProblemException">The signature scheme has commitments.</exception>
-    public static ReplicaKeys Create(EpochConfiguration configuration, ReplicaId replica)
+    internal static ReplicaKeys Create(EpochConfiguration configuration, ReplicaId replica)
     {
         ArgumentNullException.ThrowIfNull(configuration);
         var suite = SignatureSuites.Get(configuration.Signatures);
@@ -54,7 +52,7 @@ public sealed class ReplicaKeys
     }
 
     /// <summary>Returns the replica's public description.</summary>
-    public Validator Describe(ReplicaAddress address)
+    internal Validator Describe(ReplicaAddress address)
     {
         using var signer = CreateSigner();
         return new Validator(Replica, signer.IdentityKey, signer.ShareKey, address);

@@ -1,10 +1,8 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>Signs with a replica's keys. Ed25519 keys live in memory that is neither swapped nor dumped. Thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReplicaSigner : IReplicaSigner, IDisposable
 {
     private readonly ISigningKey _identity;
@@ -31,17 +29,19 @@ public sealed class ReplicaSigner : IReplicaSigner, IDisposable
     internal bool IsInHsm => _inHsm.Length > 0;
 
     /// <summary>Whether these are a validator's keys.</summary>
-    public bool HasKeysOf(Validator validator)
+    internal bool HasKeysOf(Validator validator)
     {
         ArgumentNullException.ThrowIfNull(validator);
         return ReplicaPublicKeys.Of(this).AreOf(validator);
     }
 
-    /// <inheritdoc/>
-    public Signature SignShare(ReadOnlySpan<byte> statement) => _share.Sign(statement);
+    internal Signature SignShare(ReadOnlySpan<byte> statement) => _share.Sign(statement);
 
-    /// <inheritdoc/>
-    public Signature Sign(ReadOnlySpan<byte> statement) => _identity.Sign(statement);
+    internal Signature Sign(ReadOnlySpan<byte> statement) => _identity.Sign(statement);
+
+    Signature IReplicaSigner.SignShare(ReadOnlySpan<byte> statement) => SignShare(statement);
+
+    Signature IReplicaSigner.Sign(ReadOnlySpan<byte> statement) => Sign(statement);
 
     /// <summary>Wipes the keys.</summary>
     public void Dispose()

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Bls12381;
 using HotStuff.Consensus;
 
@@ -9,8 +8,7 @@ namespace HotStuff.Crypto;
 /// </summary>
 /// <param name="committee">The validators; validator i is participant i + 1.</param>
 /// <param name="keys">Their keys, with verified proofs of possession and the quorum as threshold.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BlsMultiScheme(Committee committee, MultiSignatureKeys keys) : BlsQuorumScheme(committee, keys)
+internal sealed class BlsMultiScheme(Committee committee, MultiSignatureKeys keys) : BlsQuorumScheme(committee, keys)
 {
     internal const string SchemeName = "bls-multi";
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Bls12381;
 using HotStuff.Consensus;
 
@@ -8,8 +7,7 @@ namespace HotStuff.Crypto;
 /// BLS12-381 multi-signatures: a signer bitmap and 48 bytes. Replicas generate their keys without a dealer. Share keys include a proof of
 /// possession, which prevents rogue-key attacks.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BlsMultiSuite : ISignatureSuite
+internal sealed class BlsMultiSuite : ISignatureSuite
 {
     private const int ShareKeySize = BlsPublicKey.Size + BlsSignature.CompressedSize;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Bls12381;
 using HotStuff.Consensus;
 
@@ -10,8 +9,7 @@ namespace HotStuff.Crypto;
 /// invalid shares are identified, and their signers' later shares are verified on arrival. The connection must therefore authenticate the
 /// signer.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract class BlsQuorumScheme : IQuorumScheme
+internal abstract class BlsQuorumScheme : IQuorumScheme
 {
     private readonly ParticipantKeys _keys;
 

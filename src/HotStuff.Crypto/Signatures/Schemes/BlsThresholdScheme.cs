@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Bls12381;
 using HotStuff.Consensus;
 
@@ -7,8 +6,7 @@ namespace HotStuff.Crypto;
 /// <summary>A certificate is one 48-byte BLS12-381 threshold signature, which is identical for every quorum.</summary>
 /// <param name="committee">The validators; validator i is participant i + 1.</param>
 /// <param name="keys">Their keys, with the quorum as threshold.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BlsThresholdScheme(Committee committee, ThresholdKeys keys) : BlsQuorumScheme(committee, keys)
+internal sealed class BlsThresholdScheme(Committee committee, ThresholdKeys keys) : BlsQuorumScheme(committee, keys)
 {
     internal const string SchemeName = "bls";
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Bls12381;
 using HotStuff.Consensus;
 
@@ -8,8 +7,7 @@ namespace HotStuff.Crypto;
 /// BLS12-381 threshold signatures: 48 bytes and one group key at any committee size. The dealer is trusted to erase the group secret. The
 /// dealer's commitments show that all shares belong to one group with threshold n-f.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class BlsThresholdSuite : ISignatureSuite
+internal sealed class BlsThresholdSuite : ISignatureSuite
 {
     /// <inheritdoc/>
     public string Name => BlsThresholdScheme.SchemeName;

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>Certificates are lists of Ed25519 signatures.</summary>
 /// <remarks>Canonical encoding: a <see cref="SignerBitmap"/> of exactly a quorum, then 64 bytes per signer, in validator order.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Ed25519QuorumScheme : IQuorumScheme
+internal sealed class Ed25519QuorumScheme : IQuorumScheme
 {
     internal const string SchemeName = "ed25519";
 

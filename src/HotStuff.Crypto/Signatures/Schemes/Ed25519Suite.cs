@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 using NSec.Cryptography;
 
 namespace HotStuff.Crypto;
 
 /// <summary>Ed25519 signature lists: 64 bytes per signer, cheapest for small committees.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class Ed25519Suite : ISignatureSuite
+internal sealed class Ed25519Suite : ISignatureSuite
 {
     /// <inheritdoc/>
     public string Name => Ed25519QuorumScheme.SchemeName;

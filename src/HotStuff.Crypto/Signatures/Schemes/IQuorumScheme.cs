@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>Combines signature shares into certificates. Immutable and thread-safe. Never throws on malformed peer input.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IQuorumScheme
+internal interface IQuorumScheme
 {
     /// <summary>Name in the genesis file and options, such as <c>ed25519</c>.</summary>
     string Name { get; }
@@ -29,8 +27,7 @@ public interface IQuorumScheme
 }
 
 /// <summary>Result of combining shares.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public abstract record CombineResult
+internal abstract record CombineResult
 {
     /// <summary>A valid combined signature.</summary>
     public sealed record Combined(Signature Signature) : CombineResult;

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>Generates, validates and imports the keys of a quorum signature scheme. Stateless.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface ISignatureSuite
+internal interface ISignatureSuite
 {
     /// <summary>Name in the genesis file and options, such as <c>ed25519</c>.</summary>
     string Name { get; }
@@ -40,12 +38,10 @@ public interface ISignatureSuite
 /// <param name="Secrets">Each replica's private share key, 32 bytes.</param>
 /// <param name="ShareKeys">The public keys, in lower-case hex.</param>
 /// <param name="Commitments">Group commitments, if the scheme has any.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record QuorumKeys(IReadOnlyList<byte[]> Secrets, IReadOnlyList<string> ShareKeys, IReadOnlyList<string> Commitments);
+internal sealed record QuorumKeys(IReadOnlyList<byte[]> Secrets, IReadOnlyList<string> ShareKeys, IReadOnlyList<string> Commitments);
 
 /// <summary>Signs certificate shares. Thread-safe; disposing wipes the key.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IShareSigner : IDisposable
+internal interface IShareSigner : IDisposable
 {
     /// <summary>The public key, in lower-case hex.</summary>
     string ShareKey { get; }
@@ -55,8 +51,7 @@ public interface IShareSigner : IDisposable
 }
 
 /// <summary>Registry of signature suites. Add new ones here.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class SignatureSuites
+internal static class SignatureSuites
 {
     private static readonly ISignatureSuite[] All = [new Ed25519Suite(), new BlsThresholdSuite(), new BlsMultiSuite()];
 

@@ -1,11 +1,9 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
 /// <summary>Bounded cache of valid shares, keyed by SHA-256.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ShareCache : IShareCache
+internal sealed class ShareCache : IShareCache
 {
     /// <summary>Default capacity: thousands of views for small committees, tens for large ones.</summary>
     public const int DefaultCapacity = 16_384;
@@ -37,8 +35,7 @@ public sealed class ShareCache : IShareCache
 }
 
 /// <summary>Thread-safe cache of verified and locally signed shares. It may evict entries, but must have no false positives.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public interface IShareCache
+internal interface IShareCache
 {
     /// <summary>
     /// Computes a cache key that covers every bit of statement, signer and signature. Reuse the key, because computing it costs a hash.

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using Akka.Actor;
 using HotStuff.Cluster;
 using static HotStuff.Operator.OperatorPalettes;
@@ -6,8 +5,7 @@ using static HotStuff.Operator.OperatorPalettes;
 namespace HotStuff.Operator;
 
 /// <summary><c>actor</c>: actors of consensus (<c>hotstuff</c>), the management cluster (<c>ops</c>) and the application.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ActorPalette : ICommandPalette
+internal sealed class ActorPalette : ICommandPalette
 {
     private const int MaxLines = 10_000;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using HotStuff.Cluster;
 using static HotStuff.Operator.OperatorPalettes;
@@ -6,8 +5,7 @@ using static HotStuff.Operator.OperatorPalettes;
 namespace HotStuff.Operator;
 
 /// <summary><c>cluster</c>: the management cluster, which does not affect consensus.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class ClusterPalette : ICommandPalette
+internal sealed class ClusterPalette : ICommandPalette
 {
     private static readonly CommandOption Downed = new(
         "-a", "--address", "ADDRESS", "The member's address, as host:port or as printed by 'cluster show'", IsRequired: true);

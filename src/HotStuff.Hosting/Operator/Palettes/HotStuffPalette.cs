@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
@@ -8,8 +7,7 @@ using static HotStuff.Operator.OperatorPalettes;
 namespace HotStuff.Operator;
 
 /// <summary><c>hotstuff</c>: the replica.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class HotStuffPalette : ICommandPalette
+internal sealed class HotStuffPalette : ICommandPalette
 {
     private static readonly CommandOption Digest = new(
         "-g", "--digest", null, "Also shows the digest of the state, which requires reading the whole state");

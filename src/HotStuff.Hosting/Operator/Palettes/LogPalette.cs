@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using HotStuff.Cluster;
 using static HotStuff.Operator.OperatorPalettes;
 
 namespace HotStuff.Operator;
 
 /// <summary><c>log</c>: the log of the node's process.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class LogPalette : ICommandPalette
+internal sealed class LogPalette : ICommandPalette
 {
     private static readonly CommandOption Past = new(
         "-n", "--lines", "N", $"The number of recent lines to show, 0 to {ILogControl.MaxPast} (default 10)");

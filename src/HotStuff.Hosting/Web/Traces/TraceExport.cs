@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using OpenTelemetry;
@@ -9,8 +8,7 @@ using OpenTelemetry.Trace;
 namespace HotStuff.Web;
 
 /// <summary>Sends the spans of <see cref="CommandTraces"/> to a collector, by OTLP over HTTP.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public static class TraceExport
+internal static class TraceExport
 {
     /// <summary>Starts exporting; null if traces are disabled or have no endpoint.</summary>
     public static IDisposable? Start(TracesSettings settings, ReplicaId replica) => settings is { Enabled: true, Endpoint: { } endpoint }

@@ -168,7 +168,7 @@ public sealed class CeremonyTests
     [InlineData(CeremonyRound.Deal)]
     [InlineData(CeremonyRound.Complain)]
     [Trait("Run", "long")]
-    public void A_replica_that_falls_silent_is_left_out_and_gets_its_key_when_it_comes_back(CeremonyRound from)
+    internal void A_replica_that_falls_silent_is_left_out_and_gets_its_key_when_it_comes_back(CeremonyRound from)
     {
         var ceremony = new TestCeremony(4).Silence(3, from);
         Waits(ceremony.Run()[0], from, 3);

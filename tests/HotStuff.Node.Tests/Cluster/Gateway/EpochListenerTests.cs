@@ -12,7 +12,7 @@ namespace HotStuff.Cluster.Tests;
 /// <summary>How replica and client handle epoch frames that no honest party sends.</summary>
 public sealed class EpochListenerTests
 {
-    public static TheoryData<string, ClientDisconnect> Malformed => new()
+    public static TheoryData<string, Enum> Malformed => new()
     {
         { "a proposal longer than any epoch", ClientDisconnect.BadFrame },
         { "commands as long as a proposal", ClientDisconnect.BadFrame },
@@ -22,7 +22,7 @@ public sealed class EpochListenerTests
 
     [Theory]
     [MemberData(nameof(Malformed))]
-    public async Task A_malformed_frame_closes_only_its_connection(string what, ClientDisconnect reason)
+    public async Task A_malformed_frame_closes_only_its_connection(string what, Enum reason)
     {
         await using var cluster = await FakeCluster.StartAsync();
         var listener = cluster[0].Listener;
@@ -36,7 +36,7 @@ public sealed class EpochListenerTests
             _ => RawClient.Encode(FrameType.Handovers, new Handovers()),
         });
 
-        await Eventually.Holds(() => listener.Disconnects(reason) == 1, "the counted reason");
+        await Eventually.Holds(() => listener.Disconnects((ClientDisconnect)reason) == 1, "the counted reason");
         Assert.False(listener.Failed.IsCompleted);
     }
 

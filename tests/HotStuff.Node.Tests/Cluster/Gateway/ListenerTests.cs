@@ -18,7 +18,7 @@ public abstract class ListenerTests(bool isSigned)
 
     private static readonly byte[] Command = [1, 2, 3];
 
-    public static TheoryData<string, ClientDisconnect> Malformed => new()
+    public static TheoryData<string, Enum> Malformed => new()
     {
         { "empty frame", ClientDisconnect.BadFrame },
         { "oversized frame", ClientDisconnect.BadFrame },
@@ -37,7 +37,7 @@ public abstract class ListenerTests(bool isSigned)
 
     [Theory]
     [MemberData(nameof(Malformed))]
-    public async Task A_malformed_frame_closes_only_its_connection(string what, ClientDisconnect reason)
+    public async Task A_malformed_frame_closes_only_its_connection(string what, Enum reason)
     {
         await using var cluster = await StartAsync();
         var listener = cluster[0].Listener;
@@ -47,7 +47,7 @@ public abstract class ListenerTests(bool isSigned)
         await bad.SendAsync(Bytes(what, bad, cluster.ListenerOptions(0)));
         await bad.EndAsync();
 
-        await Eventually.Holds(() => listener.Disconnects(reason) == 1, "the counted reason");
+        await Eventually.Holds(() => listener.Disconnects((ClientDisconnect)reason) == 1, "the counted reason");
         await good.SendAsync(good.Segment(1, Command));
         Assert.Equal(FrameType.Replies, (await good.ReceiveAsync())?.Type);
         // The listener counts the reason before it removes the connection.

@@ -12,7 +12,7 @@ public sealed class SignedListenerTests
     private static readonly ReadOnlyMemory<byte>[] Commands = [new byte[] { 1, 2, 3 }];
     private static readonly Height Later = new(1_000_000);
 
-    public static TheoryData<string, ClientDisconnect> Forged => new()
+    public static TheoryData<string, Enum> Forged => new()
     {
         { "another key", ClientDisconnect.BadSignature },
         { "another chain", ClientDisconnect.BadSignature },
@@ -23,7 +23,7 @@ public sealed class SignedListenerTests
 
     [Theory]
     [MemberData(nameof(Forged))]
-    public async Task Commands_that_the_client_did_not_sign_end_the_connection_and_go_nowhere(string what, ClientDisconnect reason)
+    public async Task Commands_that_the_client_did_not_sign_end_the_connection_and_go_nowhere(string what, Enum reason)
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
         var chain = cluster.Genesis.ChainId;
@@ -47,7 +47,7 @@ public sealed class SignedListenerTests
         });
 
         await client.EndAsync();
-        await Eventually.Holds(() => cluster[0].Listener.Disconnects(reason) == 1, "the counted reason");
+        await Eventually.Holds(() => cluster[0].Listener.Disconnects((ClientDisconnect)reason) == 1, "the counted reason");
         Assert.Single(cluster[0].Received);
 
         static byte[] Create(ChainId chain, IClientSigner signer) => CommandSegment.Create(chain, signer, 2, Later, Commands).Encoded.ToArray();

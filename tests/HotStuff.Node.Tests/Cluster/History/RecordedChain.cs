@@ -25,7 +25,7 @@ public sealed class RecordedChain : IAsyncLifetime
     public string Archive => PathOf("archive");
 
     /// <summary>Only r1 lists this key.</summary>
-    public ClientKey ListedKey { get; }
+    internal ClientKey ListedKey { get; }
 
     public int Commands { get; private set; }
 

@@ -16,7 +16,7 @@ public sealed class NodeSettingsTests : IDisposable
     public void Every_key_of_the_reference_is_read_and_every_key_that_is_read_is_in_the_reference()
     {
         var read = new SettingsReader(NodeConfiguration.Reference);
-        NodeSettings.From(NodeConfiguration.Reference, read);
+        _ = new NodeSettings(NodeConfiguration.Reference, read);
         Assert.Equal(NodeConfiguration.Keys.Order(StringComparer.Ordinal), read.KeysRead.Order(StringComparer.Ordinal));
     }
 

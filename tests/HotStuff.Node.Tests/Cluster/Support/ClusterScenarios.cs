@@ -48,11 +48,11 @@ public abstract class ClusterScenarios : ActorTests
     protected void AssertReplaced(int leader) =>
         Assert.NotEqual(leader, Cluster.World.Chain.Find(Cluster.World.Chain.LastCommands)!.Proposer.Index);
 
-    protected ProtocolStatus StatusOf(int replica) => Assert.IsType<ProtocolStatus>(Cluster.Find(replica).Status);
+    private protected ProtocolStatus StatusOf(int replica) => Assert.IsType<ProtocolStatus>(Cluster.Find(replica).Status);
 
     protected long ViewOf(int replica) => StatusOf(replica).View.Number;
 
-    protected NodeCounters CountersOf(int replica) => Cluster.Find(replica).Node.Node!.Counters;
+    private protected NodeCounters CountersOf(int replica) => Cluster.Find(replica).Node.Node!.Counters;
 
-    protected IReplicaStore StoreOf(int replica) => Cluster.Find(replica).Node.Drive.Blocks;
+    private protected IReplicaStore StoreOf(int replica) => Cluster.Find(replica).Node.Drive.Blocks;
 }

@@ -37,7 +37,7 @@ public abstract class ConnectionShareTests(string transport) : IAsyncLifetime
     private readonly List<ActorSystem> _systems = [];
     private volatile string? _retired;
 
-    protected PeerAddress[] Nodes { get; } = PeerPorts.Replicas(11);
+    private protected PeerAddress[] Nodes { get; } = PeerPorts.Replicas(11);
 
     public Task InitializeAsync()
     {

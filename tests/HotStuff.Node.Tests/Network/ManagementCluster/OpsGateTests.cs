@@ -14,7 +14,7 @@ public sealed class OpsGateTests : IAsyncLifetime
     private readonly PeerAddress _stranger = new(new ReplicaId(1), "127.0.0.1", PeerPorts.Next());
     private OpsSystem _ops = null!;
 
-    public static TheoryData<string, TransportRefusal> Strikes => new()
+    public static TheoryData<string, Enum> Strikes => new()
     {
         { "selections in selections", TransportRefusal.Payload },
         { "two messages in one", TransportRefusal.Payload },
@@ -38,7 +38,7 @@ public sealed class OpsGateTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Strikes))]
-    public async Task Unexpected_messages_are_dropped_undecoded_and_soon_end_the_connection(string attack, TransportRefusal reason)
+    public async Task Unexpected_messages_are_dropped_undecoded_and_soon_end_the_connection(string attack, Enum reason)
     {
         using var stranger = await MeetAsync();
         var frame = Frame(attack);
@@ -46,7 +46,7 @@ public sealed class OpsGateTests : IAsyncLifetime
         await stranger.SendAsync([.. Enumerable.Repeat(frame, InboundConnection.MaxStrikes)]);
 
         await stranger.EndedAsync();
-        Assert.Equal(InboundConnection.MaxStrikes, TransportCounters.Of(_ops.System).Refused(reason));
+        Assert.Equal(InboundConnection.MaxStrikes, TransportCounters.Of(_ops.System).Refused((TransportRefusal)reason));
         Assert.False(_ops.HasEnded);
         using var next = await MeetAsync();
     }

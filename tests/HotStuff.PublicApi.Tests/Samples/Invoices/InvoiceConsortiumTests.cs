@@ -137,8 +137,7 @@ public sealed class InvoiceConsortiumTests : IDisposable
         await AllAsync(async member =>
         {
             await member.RunAsync("member", "check", "genesis.json");
-            member.CreateKey("client.key");
-            member.Grant("authority.key");
+            await member.GrantAsync("authority.key");
             await member.StartAsync();
         });
     }
@@ -148,10 +147,10 @@ public sealed class InvoiceConsortiumTests : IDisposable
     {
         await Alpha.OnChainAsync(
             "epoch", "draft",
-            "--replace-authority", $"alpha={Alpha.CreateKey("new.key")}", "--replace-authority", $"gamma={Gamma.CreateKey("new.key")}");
+            "--replace-authority", $"alpha={await Alpha.CreateKeyAsync("new.key")}", "--replace-authority", $"gamma={await Gamma.CreateKeyAsync("new.key")}");
         await ApproveAsync("epoch-1.json");
-        Alpha.Grant("new.key");
-        Gamma.Grant("new.key");
+        await Alpha.GrantAsync("new.key");
+        await Gamma.GrantAsync("new.key");
         await Alpha.OnChainAsync("epoch", "submit", "epoch-1.json");
         // Commands are denied until a host has switched to its new grant.
         await AllAsync(member => Eventually.Holds(async () =>

@@ -18,6 +18,7 @@ internal sealed class InvoiceMember(string root, string name, int replica) : IDi
     private readonly HttpClient _http = new();
     private TestProcess? _process;
     private string _address = "";
+    private string? _clientKey;
 
     public string Name => name;
 
@@ -29,20 +30,12 @@ internal sealed class InvoiceMember(string root, string name, int replica) : IDi
 
     public bool Holds(string marker) => Marker.FilesWith(marker, PathOf("private")).Length > 0;
 
-    public string CreateKey(string file)
-    {
-        using var key = ClientKey.Create(PathOf(file));
-        return $"{key}";
-    }
+    public Task<string> CreateKeyAsync(string file) => GrantCommands.CreateKeyAsync(PathOf(file));
 
-    public void Grant(string authorityFile)
+    public async Task GrantAsync(string authorityFile)
     {
-        using var authority = ClientKey.Load(PathOf(authorityFile));
-        using var client = ClientKey.Load(PathOf("client.key"));
-        GrantFile.Save(PathOf("next.grant"), ClientGrant.Create(
-            Genesis.Load(PathOf("genesis.json")).ChainId, authority.PublicKey.Span, client.PublicKey.Span, "service",
-            ClientRights.Read | ClientRights.Write, "", DateTimeOffset.MaxValue, statement => authority.Sign(statement)));
-        File.Move(PathOf("next.grant"), PathOf("client.grant"), overwrite: true);
+        _clientKey ??= await CreateKeyAsync("client.key");
+        await GrantCommands.GrantAsync(_clientKey, PathOf(authorityFile), PathOf("genesis.json"), PathOf("client.grant"));
     }
 
     public async Task StartAsync()

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.ComponentModel;
 using Akka.Actor;
 using HotStuff.Consensus;
 using HotStuff.Storage;
@@ -10,8 +9,7 @@ namespace HotStuff.Cluster;
 /// Makes each <see cref="Write"/> of the consensus actor durable (fsync) and replies <see cref="Written"/>. An exception stops the node,
 /// because messages must not leave without a durable record.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class WriterActor(IReplicaStore store) : UntypedActor
+internal sealed class WriterActor(IReplicaStore store) : UntypedActor
 {
     /// <summary>Props of the actor.</summary>
     public static Props Props(IReplicaStore store) => Akka.Actor.Props.Create(() => new WriterActor(store));

@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 
 namespace HotStuff.Bls12381;
 
 /// <summary>A public key: a G2 point of order r. Caches its pairing lines (about 17 KB) on first use. Immutable and thread-safe.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [SkipLocalsInit]
-public sealed class BlsPublicKey : IEquatable<BlsPublicKey>
+internal sealed class BlsPublicKey : IEquatable<BlsPublicKey>
 {
     /// <summary>Compressed size in bytes.</summary>
     public const int Size = G2.CompressedSize;

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
@@ -6,9 +5,8 @@ using System.Security.Cryptography;
 namespace HotStuff.Bls12381;
 
 /// <summary>A secret key or key share, from 1 to r - 1, in pinned memory. Thread-safe, except during <see cref="Dispose"/>.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [SkipLocalsInit]
-public sealed class BlsSecretKey : IDisposable
+internal sealed class BlsSecretKey : IDisposable
 {
     /// <summary>Length of the big-endian encoding, in bytes.</summary>
     public const int Size = Fr.Size;

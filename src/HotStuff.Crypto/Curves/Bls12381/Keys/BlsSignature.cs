@@ -1,12 +1,10 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 
 namespace HotStuff.Bls12381;
 
 /// <summary>Signatures are G1 points: 48 bytes compressed, or 96 uncompressed, which saves the reader a square root.</summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [SkipLocalsInit]
-public static class BlsSignature
+internal static class BlsSignature
 {
     /// <summary>Size of a compressed signature in bytes.</summary>
     public const int CompressedSize = G1.CompressedSize;

@@ -1,13 +1,11 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 
 namespace HotStuff.Bls12381;
 
 /// <summary>A message hashed to G1. Reuse it for all shares and certificates.</summary>
 /// <remarks>Signing or verifying the default value throws <see cref="ArgumentException"/>.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [SkipLocalsInit]
-public readonly struct HashedMessage
+internal readonly struct HashedMessage
 {
     internal readonly Point<Fp> Point;
 

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 
 namespace HotStuff.Bls12381;
@@ -11,9 +10,8 @@ namespace HotStuff.Bls12381;
 /// Sound only with proofs of possession (Ristenpart, Yilek, 2007): otherwise a rogue key can cancel the others. Aggregate keys and their
 /// pairing lines (about 17 KB) are cached for up to 256 signer sets.
 /// </remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [SkipLocalsInit]
-public sealed class MultiSignatureKeys : ParticipantKeys
+internal sealed class MultiSignatureKeys : ParticipantKeys
 {
     /// <summary>Maximum group size.</summary>
     public const int MaxParticipants = 256;

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 
 namespace HotStuff.Bls12381;
@@ -7,9 +6,8 @@ namespace HotStuff.Bls12381;
 /// <summary>
 /// Public keys of a threshold group. Verifies and combines shares, and identifies invalid ones. Thread-safe; never throws on peer input.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [SkipLocalsInit]
-public abstract class ParticipantKeys
+internal abstract class ParticipantKeys
 {
     private readonly BlsPublicKey[] _shareKeys;
     private readonly bool[] _suspects;

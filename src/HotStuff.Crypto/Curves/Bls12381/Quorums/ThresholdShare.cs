@@ -1,15 +1,11 @@
-using System.ComponentModel;
-
 namespace HotStuff.Bls12381;
 
 /// <summary>A participant's signature share.</summary>
 /// <param name="Participant">The participant's number, starting at 1.</param>
 /// <param name="Signature">48 bytes compressed, or 96 bytes uncompressed, which is faster to combine.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct ThresholdShare(int Participant, ReadOnlyMemory<byte> Signature);
+internal readonly record struct ThresholdShare(int Participant, ReadOnlyMemory<byte> Signature);
 
 /// <summary>A message and its group signature, for batch verification.</summary>
 /// <param name="Message">The signed message.</param>
 /// <param name="Signature">48 or 96 bytes.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public readonly record struct SignedMessage(HashedMessage Message, ReadOnlyMemory<byte> Signature);
+internal readonly record struct SignedMessage(HashedMessage Message, ReadOnlyMemory<byte> Signature);

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 
 namespace HotStuff.Bls12381;
@@ -7,9 +6,8 @@ namespace HotStuff.Bls12381;
 /// Public commitments to a polynomial f: the generator times each coefficient (Feldman, 1987). They determine all public share keys, and
 /// show that the shares lie on one polynomial of degree threshold - 1. Immutable.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [SkipLocalsInit]
-public sealed class FeldmanCommitments
+internal sealed class FeldmanCommitments
 {
     private readonly BlsPublicKey[] _coefficients;
 

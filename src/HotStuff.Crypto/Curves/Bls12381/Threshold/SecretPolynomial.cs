@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
@@ -9,9 +8,8 @@ namespace HotStuff.Bls12381;
 /// A dealer's polynomial f of degree threshold - 1 (Shamir, 1979), in pinned memory. The secret is f(0). Participant i's share is f(i),
 /// never zero.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [SkipLocalsInit]
-public sealed class SecretPolynomial : IDisposable
+internal sealed class SecretPolynomial : IDisposable
 {
     private readonly Fr[] _coefficients;
     private readonly int _participants;

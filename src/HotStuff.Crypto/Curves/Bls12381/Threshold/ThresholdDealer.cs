@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 
@@ -8,9 +7,8 @@ namespace HotStuff.Bls12381;
 /// Generates group keys by secret sharing (Shamir, 1979). The dealer is trusted to erase the secret, which is never needed again. The
 /// commitments make everything else publicly verifiable.
 /// </summary>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [SkipLocalsInit]
-public static class ThresholdDealer
+internal static class ThresholdDealer
 {
     /// <summary>Deals shares of a new secret.</summary>
     /// <param name="threshold">Shares per signature, from 1 to <paramref name="participants"/>. Fewer reveal nothing.</param>
@@ -26,8 +24,7 @@ public static class ThresholdDealer
 /// <summary>A dealer's output. Disposing clears the shares.</summary>
 /// <param name="Shares">The share of participant i at index i - 1.</param>
 /// <param name="Commitments">The public commitments.</param>
-[EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ThresholdDeal(IReadOnlyList<BlsSecretKey> Shares, FeldmanCommitments Commitments) : IDisposable
+internal sealed record ThresholdDeal(IReadOnlyList<BlsSecretKey> Shares, FeldmanCommitments Commitments) : IDisposable
 {
     /// <summary>The group's public keys.</summary>
     public ThresholdKeys Keys() => new(Commitments, Shares.Count);

@@ -1,13 +1,11 @@
-using System.ComponentModel;
 using System.Runtime.CompilerServices;
 
 namespace HotStuff.Bls12381;
 
 /// <summary>Public keys of a dealt group. Any set of shares that reaches the threshold yields a signature under the group key.</summary>
 /// <remarks>Signatures are unique: every set of shares yields the same one.</remarks>
-[EditorBrowsable(EditorBrowsableState.Never)]
 [SkipLocalsInit]
-public sealed class ThresholdKeys : ParticipantKeys
+internal sealed class ThresholdKeys : ParticipantKeys
 {
     /// <summary>Maximum group size.</summary>
     public const int MaxParticipants = 255;
