@@ -17,7 +17,8 @@ internal sealed class ChaosCommand : HostCommand
         "--seed", "The random seed that determines the faults in each round", 1, 0, int.MaxValue);
     private readonly Option<int> _checkEvery = NewOption.Integer(
         "--check-every", "Lets the cluster settle and compares all replicas each time this many rounds have passed", 10, 1, 1000);
-    private readonly Option<string[]> _faults = NewOption.Several("--faults", "The faults to inject", [.. ChaosSchedule.Kinds]);
+    private readonly Option<string[]> _faults = NewOption.Several(
+        "--faults", "The faults to inject; by default all", [.. ChaosSchedule.Kinds]);
     private readonly Option<bool> _network = NewOption.Flag(
         "--network",
         "Runs each replica in its own network namespace, to inject partitions, delay and packet loss; requires Linux and root");
