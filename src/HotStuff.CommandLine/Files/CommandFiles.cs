@@ -18,7 +18,7 @@ internal sealed class CommandFiles(CancellationToken cancellation) : IDisposable
     private string? _output;
     private Pipe? _outputPipe;
 
-    public WorkProgress Progress { get; } = new(line => Console.Error.WriteLine(line), TimeProvider.System, cancellation);
+    public WorkProgress Progress { get; } = new(Terminal.Progress, TimeProvider.System, cancellation);
 
     /// <summary>Checks a genesis file, and returns a path at which it can be read again.</summary>
     public string GenesisFile(string path)

@@ -37,6 +37,13 @@ internal static class Terminal
             Line(line);
     }
 
+    /// <summary>Writes a line of progress to standard error, if that is a terminal. Scripts expect only problems there.</summary>
+    public static void Progress(string line)
+    {
+        if (!Console.IsErrorRedirected)
+            Console.Error.WriteLine(line);
+    }
+
     /// <summary>Runs a live display. Output of <see cref="Line"/> appears above it.</summary>
     public static async Task RedrawAsync(Func<IAnsiConsole, Task> display)
     {

@@ -126,7 +126,7 @@ internal sealed class ServiceProgram
         while (await reader.ReadLineAsync(cancellation) is { } line)
         {
             if (ProgramChannel.After(ProgramChannel.Progress, line) is { } progress)
-                Console.Error.WriteLine(Printable.Of(progress));
+                Terminal.Progress(Printable.Of(progress));
             else if (ProgramChannel.After(ProgramChannel.Failure, line) is { } reason)
                 failure = reason;
             else if (lines.Count < MaxLines && !string.IsNullOrWhiteSpace(line))

@@ -13,6 +13,9 @@ public sealed class PipeTests : IDisposable
 {
     private const string Export = "hotstuff audit archive --key-value --export";
 
+    // The zeros do not fit into the pipe, so the command is reading when the pause begins. Progress is due after two seconds.
+    private const string SlowPipe = "{ head -c 99 chain.backup; head -c 3000000 /dev/zero; sleep 2.1; echo; } | hotstuff inspect - --key-value tables";
+
     private readonly TemporaryDirectory _folder = new();
 
     public PipeTests()
@@ -74,6 +77,7 @@ public sealed class PipeTests : IDisposable
     [InlineData("head -c 99 chain.backup | hotstuff inspect - --key-value tables", "standard input is truncated")]
     [InlineData("base64 chain.backup | hotstuff backup - --genesis genesis.json --verify", "undo any compression but gzip")]
     [InlineData("gzip < chain.backup | head -c -99 | hotstuff inspect - --key-value tables", "standard input is truncated")]
+    [InlineData(SlowPipe, "^hotstuff: standard input")]
     public async Task A_failure_is_one_line_and_writes_no_data(string script, string reason)
     {
         var result = await RunAsync(script);
@@ -114,6 +118,15 @@ public sealed class PipeTests : IDisposable
     [TerminalFact]
     public async Task A_backup_is_not_written_to_a_terminal() => Assert.Contains(
         "is a terminal", (await TerminalProcess.RunAsync(200, 24, "backup", "-", "--dir", PathOf(""))).Output, StringComparison.Ordinal);
+
+    [TerminalFact]
+    [Trait("Run", "long")]
+    public async Task Slow_work_shows_its_progress_on_a_terminal()
+    {
+        using var shell = TerminalProcess.Start(200, 24, $"cd '{PathOf("")}'; {SlowPipe}");
+
+        Assert.Contains("received: 2.9 MiB", await shell.StandardOutput.ReadToEndAsync().WaitAsync(RunningCluster.Bound), StringComparison.Ordinal);
+    }
 
     [Theory]
     [InlineData("archive", "rows", "archive: cannot read the file: it is a directory")]
