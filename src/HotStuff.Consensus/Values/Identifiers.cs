@@ -1,3 +1,5 @@
+using System.Globalization;
+
 namespace HotStuff.Consensus;
 
 /// <summary>A protocol round with one leader. Replicas start in view 1.</summary>
@@ -32,7 +34,7 @@ public readonly record struct View(long Number) : IComparable<View>
     public static bool operator >=(View left, View right) => left.Number >= right.Number;
 
     /// <inheritdoc/>
-    public override string ToString() => $"v{Number}";
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"v{Number}");
 }
 
 /// <summary>A block's distance from genesis.</summary>

@@ -1,39 +1,47 @@
 using System.Globalization;
-using System.Security.Cryptography;
-using System.Text;
 
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>
 /// A seed's trace does not depend on the process (string hash codes differ in each), the machine or its locale. A change to the protocol or
-/// the simulator changes the digests: update them here. The runs have the formats of <c>hotstuff simulate</c>.
+/// the simulator changes the files in <c>Traces</c>: see docs/internals/testing.md, "Golden traces".
 /// </summary>
 public class GoldenTraceTests
 {
     private const int Seeds = 20;
+    private const int DiagramLines = 250;
 
     [VariantTheory]
-    [InlineData("chained", 4, "0ef3f6e96a823eb3")]
-    [InlineData("chained", 7, "2c9db98e77cc6983")]
-    [InlineData("hotstuff2", 4, "63fa4fe60472396b")]
-    [InlineData("hotstuff2", 7, "7287d2f9dd9b9b29")]
-    [InlineData("basic", 4, "aea62933267eaea8")]
-    [InlineData("basic", 7, "e25b4ba206f79176")]
-    [InlineData("fast", 4, "3c69dda2be34ecfb")]
-    [InlineData("fast", 7, "6a5d54e432b24a5c")]
-    public void The_traces_of_a_range_of_seeds_are_the_same_byte_for_byte_in_every_process_and_on_every_machine(string protocol, int replicas, string digest)
+    [InlineData("chained", 4)]
+    [InlineData("chained", 7)]
+    [InlineData("hotstuff2", 4)]
+    [InlineData("hotstuff2", 7)]
+    [InlineData("basic", 4)]
+    [InlineData("basic", 7)]
+    [InlineData("fast", 4)]
+    [InlineData("fast", 7)]
+    public void A_range_of_seeds_has_the_same_traces_in_every_process_and_on_every_machine(string protocol, int replicas)
     {
-        using var all = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        for (var seed = 1UL; seed <= Seeds; seed++)
-            all.AppendData(Encoding.UTF8.GetBytes(Trace(seed, protocol, replicas)));
+        var file = $"tests/HotStuff.Core.Tests/Simulation/Traces/{protocol}-{replicas}.txt";
+        var actual = Traces(protocol, replicas, Seeds);
+        if (Environment.GetEnvironmentVariable("UPDATE_TRACES") == "1")
+            File.WriteAllText(Path.Combine(Checkout.Root, file), string.Join('\n', actual));
 
-        Assert.Equal(digest, Convert.ToHexStringLower(all.GetHashAndReset())[..16]);
+        var expected = Checkout.Read(file).Split('\n');
+
+        var same = expected.Zip(actual).TakeWhile(pair => pair.First == pair.Second).Count();
+        Assert.True(expected.SequenceEqual(actual), $"""
+            {file} differs from line {same + 1} on:
+            - {expected.ElementAtOrDefault(same)}
+            + {actual.ElementAtOrDefault(same)}
+            If the change is intended, run this test with UPDATE_TRACES=1, and read the diff.
+            """);
     }
 
     [Fact]
     public void A_trace_does_not_depend_on_the_language_of_the_machine()
     {
-        var expected = Trace(7, "chained", 4);
+        var expected = Traces("chained", 4, seeds: 1);
         var before = CultureInfo.CurrentCulture;
         var elsewhere = (CultureInfo)CultureInfo.InvariantCulture.Clone();
         elsewhere.NumberFormat.NumberDecimalSeparator = ",";
@@ -41,7 +49,7 @@ public class GoldenTraceTests
         try
         {
             CultureInfo.CurrentCulture = elsewhere;
-            Assert.Equal(expected, Trace(7, "chained", 4));
+            Assert.Equal(expected, Traces("chained", 4, seeds: 1));
         }
         finally
         {
@@ -49,13 +57,35 @@ public class GoldenTraceTests
         }
     }
 
-    /// <summary>The plan with its faults, the sequence diagram, and the counters.</summary>
-    private static string Trace(ulong seed, string protocol, int replicas)
+    /// <summary>
+    /// A whole trace has thousands of lines. So only the first seed has its faults and a part of its diagram. Each seed has its plan,
+    /// its counters, and its last commit, whose id depends on all earlier blocks.
+    /// </summary>
+    private static List<string> Traces(string protocol, int replicas, int seeds)
     {
-        var plan = Planner.Draw(seed, WorldSpec.NewChain with { Protocol = protocol, Replicas = replicas });
-        var result = World.Run(plan, out var trace);
-        IEnumerable<object?> lines =
-            [plan, .. plan.Faults, .. SequenceText.Lines(trace, replicas), .. result.Counters.Figures().Select(figure => (object)string.Create(CultureInfo.InvariantCulture, $"{figure.Value} {figure.Name}")), result.Violation];
-        return string.Join('\n', lines) + '\n';
+        var lines = new List<string>();
+        for (var seed = 1; seed <= seeds; seed++)
+        {
+            var plan = Planner.Draw((ulong)seed, WorldSpec.NewChain with { Protocol = protocol, Replicas = replicas });
+            var result = World.Run(plan, out var trace);
+            lines.Add($"{plan}");
+            if (seed == 1)
+            {
+                var fromFirstCommand = trace.SkipWhile(one => one.Kind != TraceKind.Client);
+                lines.AddRange(plan.Faults.Select(fault => $"  {fault}"));
+                lines.AddRange(SequenceText.Lines(fromFirstCommand, replicas).Take(DiagramLines));
+            }
+
+            lines.Add($"  counters: {List(result.Counters.Figures())}");
+            lines.Add($"  events: {List(trace.CountBy(one => one.Kind).OrderBy(kind => kind.Key).Select(kind => ($"{kind.Key}", (long)kind.Value)))}");
+            lines.AddRange(SequenceText.Lines([trace.Last(one => one.Kind == TraceKind.Commit), trace[^1]], replicas).Skip(1));
+            lines.Add($"  violation: {result.Violation?.ToString() ?? "none"}");
+            lines.Add("");
+        }
+
+        return lines;
     }
+
+    private static string List(IEnumerable<(string Name, long Value)> figures) =>
+        string.Join(", ", figures.Where(one => one.Value != 0).Select(one => string.Create(CultureInfo.InvariantCulture, $"{one.Value} {one.Name}")));
 }
