@@ -13,13 +13,13 @@ namespace HotStuff.NodeSimulation;
 /// <summary>Gives a real node the stores, links and scheduler of a simulated process.</summary>
 internal sealed class SimulatedEnvironment(SimulatedProcess process, Drive drive, DriveStore store) : NodeEnvironment(process)
 {
-    private static readonly string Executor = $"\"{typeof(AgendaExecutor).FullName}, HotStuff.NodeSimulation\"";
+    private static readonly string Executor = $"\"{typeof(AgendaExecutor).FullName}, HotStuff.Simulation\"";
 
     private static readonly Config OnAgenda = ConfigurationFactory.ParseString($$"""
         akka.loggers = []
         akka.actor.provider = local
         akka.actor.serialization-identifiers { "Akka.Remote.Serialization.MiscMessageSerializer, Akka.Remote" = 16 }
-        akka.scheduler.implementation = "{{typeof(AgendaScheduler).FullName}}, HotStuff.NodeSimulation"
+        akka.scheduler.implementation = "{{typeof(AgendaScheduler).FullName}}, HotStuff.Simulation"
         akka.actor.default-dispatcher.executor = {{Executor}}
         akka.actor.internal-dispatcher.executor = {{Executor}}
         {{ConsensusSystem.ConsensusDispatcher}}.executor = {{Executor}}
