@@ -74,6 +74,9 @@ internal sealed record OpsSettings(bool Enabled, string? Host, string? BindHost,
 /// <param name="TokenFile">A file with the token for the gateway and for remote callers; null: the gateway generates one.</param>
 internal sealed record HttpSettings(bool Enabled, string Host, int Port, bool Gateway, string? TokenFile)
 {
+    /// <summary>A file with a token that does not open the gateway.</summary>
+    public string? ReadTokenFile { get; init; }
+
     /// <summary>The node's certificate in PEM, for HTTPS; null: HTTP.</summary>
     public string? CertificateFile { get; init; }
 

@@ -83,6 +83,7 @@ public sealed record NodeSettings
             read.Switch("http.gateway"),
             read.OptionalFile("http.token-file"))
         {
+            ReadTokenFile = read.OptionalFile("http.read-token-file"),
             CertificateFile = read.OptionalFile("http.certificate-file"),
             CertificateKeyFile = read.OptionalFile("http.certificate-key-file"),
             ClientKeyFile = read.OptionalFile("http.client-key-file"),

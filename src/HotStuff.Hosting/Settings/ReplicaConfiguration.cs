@@ -113,6 +113,7 @@ internal sealed class ReplicaConfiguration(
         Http = settings.Http with
         {
             TokenFile = FromContentRoot(settings.Http.TokenFile),
+            ReadTokenFile = FromContentRoot(settings.Http.ReadTokenFile),
             CertificateFile = FromContentRoot(settings.Http.CertificateFile),
             CertificateKeyFile = FromContentRoot(settings.Http.CertificateKeyFile),
             ClientKeyFile = FromContentRoot(settings.Http.ClientKeyFile),

@@ -118,7 +118,7 @@ internal sealed class WebServer : IAsyncDisposable
         application.Use(ReadAsGet);
         application.UseRouting();
         application.Use(connections.ServeAsync);
-        application.Use(new AccessRule(files.Token, settings.Host, $"hotstuff-{name}").InvokeAsync);
+        application.Use(new AccessRule(files.Token, files.ReadToken, settings.Host, $"hotstuff-{name}").InvokeAsync);
         return application;
     }
 

@@ -152,6 +152,23 @@ public sealed class AccessTests
     }
 
     [Fact]
+    public void The_token_for_monitoring_does_not_open_the_gateway()
+    {
+        const string Monitoring = "token-of-the-monitoring";
+        var rule = new AccessRule(Token, new AccessToken(Monitoring), "node.example", "hotstuff-r1");
+
+        Assert.Equal((0, 401), (StatusOf(Monitoring, Access.Usual), StatusOf(Monitoring, Access.Gateway)));
+        Assert.Equal((0, 0), (StatusOf(ServerUnderTest.Token, Access.Usual), StatusOf(ServerUnderTest.Token, Access.Gateway)));
+
+        int StatusOf(string shown, Access access)
+        {
+            var request = Request("GET", "/any", Elsewhere, access, "node.example");
+            request.Request.Headers.Authorization = $"Bearer {shown}";
+            return rule.Judge(request).Status;
+        }
+    }
+
+    [Fact]
     public void A_token_in_the_query_opens_only_the_page_and_its_events_and_sets_a_cookie()
     {
         Assert.True(Shown("/", Access.Page).GrantsCookie);
@@ -246,7 +263,7 @@ public sealed class AccessTests
         _ => Access.Usual,
     };
 
-    private static AccessVerdict Judge(HttpContext context, AccessToken? token) => new AccessRule(token, "node.example", "hotstuff-r1").Judge(context);
+    private static AccessVerdict Judge(HttpContext context, AccessToken? token) => new AccessRule(token, null, "node.example", "hotstuff-r1").Judge(context);
 
     private static DefaultHttpContext Request(string method, string path, string from, Access access, string name = "localhost")
     {

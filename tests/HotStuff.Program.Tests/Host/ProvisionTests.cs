@@ -62,7 +62,7 @@ public sealed class ProvisionTests : IDisposable
             var settings = SettingsIn(node);
             string?[] files =
             [
-                settings.GenesisFile, "signer.token", settings.Http.TokenFile, settings.Http.CertificateFile,
+                settings.GenesisFile, "signer.token", settings.Http.ReadTokenFile, settings.Http.CertificateFile,
                 settings.Http.CertificateKeyFile, settings.Commands.CertificateFile, settings.Commands.CertificateKeyFile,
                 settings.Commands.TrustedCertificatesFile,
             ];

@@ -17,8 +17,6 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
     public const string SignerOptions = "signer.options";
 
     private const string SignerToken = "signer.token";
-    private const string SharedToken =
-        "\n  # All replicas have the same token: before you let this one take commands over HTTP (gateway = on), give it another.";
 
     public string Name => FolderOf(validator.Address.Host);
 
@@ -163,10 +161,10 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
 
         {{OpsSettings}}
 
-          # Health without the token, page and metrics with it.{{(IsIndependent ? "" : SharedToken)}}
+          # Health without the token, page and metrics with it.
           http {
             host = "{{BindHost}}"
-            token-file = "http.token"
+            read-token-file = "http.token"
             certificate-file = "tls.pem"
             certificate-key-file = "tls.key"
           }

@@ -15,12 +15,15 @@ internal readonly record struct AccessVerdict(int Status, string Reason = "", bo
 /// name or the configured host: DNS rebinding also arrives locally, under a foreign name. Cross-site requests are rejected, except reads of
 /// the live page and the health endpoints. Cookies ignore ports, so each replica has its own cookie name.
 /// </remarks>
-internal sealed class AccessRule(AccessToken? token, string host, string cookie)
+internal sealed class AccessRule(AccessToken? token, AccessToken? readToken, string host, string cookie)
 {
     /// <summary>Allows only same-origin resources, and no framing.</summary>
     private const string ContentSecurityPolicy = "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
     private static readonly string[] OwnNames = ["localhost", "127.0.0.1", "[::1]"];
+
+    /// <summary>Both tokens open the page, and get the cookie of the weaker one.</summary>
+    private AccessToken? Reader => readToken ?? token;
 
     /// <summary>The middleware. It enforces the rule and adds browser security headers.</summary>
     public Task InvokeAsync(HttpContext context, RequestDelegate next)
@@ -35,7 +38,7 @@ internal sealed class AccessRule(AccessToken? token, string host, string cookie)
         var verdict = Judge(context);
         if (verdict.GrantsCookie)
         {
-            context.Response.Cookies.Append(cookie, token!.Cookie, new CookieOptions
+            context.Response.Cookies.Append(cookie, Reader!.Cookie, new CookieOptions
             {
                 HttpOnly = true,
                 SameSite = SameSiteMode.Strict,
@@ -61,15 +64,15 @@ internal sealed class AccessRule(AccessToken? token, string host, string cookie)
             return default;
         if (!(access.IsForOtherSites && reads) && IsFromAnotherSite(request))
             return new AccessVerdict(StatusCodes.Status403Forbidden, "cross-site requests are rejected");
-        if (token is not null)
+        if (Reader is not null)
         {
-            if (Bearer(request) is { } bearer && token.IsToken(bearer))
+            if (Bearer(request) is { } bearer && Opens(access, bearer))
                 return default;
             // Restore the token's plus signs, which query decoding has turned into spaces. A token never contains a space.
-            if (access.TakesTokenInQuery && request.Query["token"] is [{ Length: > 0 } shown] && token.IsToken(shown.Replace(' ', '+')))
+            if (access.TakesTokenInQuery && request.Query["token"] is [{ Length: > 0 } shown] && Opens(access, shown.Replace(' ', '+')))
                 return new AccessVerdict(0, GrantsCookie: true);
             // Browsers send the cookie automatically, and to every port of the host, so it authorizes only reads that show no rows.
-            if (reads && !access.NeedsBearer && request.Cookies[cookie] is { } value && token.IsCookie(value))
+            if (reads && !access.NeedsBearer && request.Cookies[cookie] is { } value && Reader.IsCookie(value))
                 return default;
         }
 
@@ -83,10 +86,10 @@ internal sealed class AccessRule(AccessToken? token, string host, string cookie)
 
         if (!IsFromThisMachine(context))
         {
-            return token is null
+            return Reader is null
                 ? new AccessVerdict(
                     StatusCodes.Status403Forbidden,
-                    "remote callers may read only /healthz and /readyz; set hotstuff.http.token-file to allow more")
+                    "remote callers may read only /healthz and /readyz; set hotstuff.http.read-token-file to allow more")
                 : new AccessVerdict(StatusCodes.Status401Unauthorized, "remote callers must send the token: Authorization: Bearer ...");
         }
 
@@ -96,6 +99,9 @@ internal sealed class AccessRule(AccessToken? token, string host, string cookie)
                 StatusCodes.Status403Forbidden,
                 $"the Host header is not one of {string.Join(", ", OwnNames.Append(host).Distinct(StringComparer.OrdinalIgnoreCase))}");
     }
+
+    private bool Opens(Access access, string shown) =>
+        token?.IsToken(shown) == true || (!access.NeedsBearer && readToken?.IsToken(shown) == true);
 
     // Forwarding headers reveal a local proxy that relays remote callers.
     private static bool IsFromThisMachine(HttpContext context)

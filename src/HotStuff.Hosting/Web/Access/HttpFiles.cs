@@ -6,11 +6,14 @@ using HotStuff.Transport;
 namespace HotStuff.Web;
 
 /// <summary>The HTTP port's files, read before the node starts so that errors surface early. The server takes ownership.</summary>
-/// <param name="Token">Null restricts remote callers to the health endpoints, unless the gateway generates one.</param>
+/// <param name="Token">Opens all routes. If it is null, the gateway generates one.</param>
 /// <param name="Certificate">Null means plain HTTP.</param>
 /// <param name="Credentials">The gateway's optional key and grant.</param>
 internal sealed record HttpFiles(AccessToken? Token, CertificateFile? Certificate, ClientCredentials? Credentials)
 {
+    /// <summary>Opens all routes except those of the gateway.</summary>
+    public AccessToken? ReadToken { get; private init; }
+
     /// <summary>The source of <see cref="Token"/>, if the settings name none.</summary>
     public NodeToken? Generated { get; private init; }
 
@@ -33,7 +36,10 @@ internal sealed record HttpFiles(AccessToken? Token, CertificateFile? Certificat
             (null, null) => null,
             ({ } key, { } grant) => ClientCredentials.Load(key, grant),
             var (key, _) => throw Missing(key is null ? "client-key-file" : "grant-file"),
-        });
+        })
+    {
+        ReadToken = settings.ReadTokenFile is { } readToken ? AccessToken.Load(readToken) : null,
+    };
 
     /// <summary>Adds the node's own token, if the settings name none.</summary>
     /// <exception cref="ConfigurationProblemException">The token cannot be written.</exception>
