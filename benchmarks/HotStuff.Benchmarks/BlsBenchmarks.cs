@@ -21,7 +21,6 @@ public class BlsBenchmarks
     private HashedMessage _message;
     private LagrangeCoefficients _coefficients = null!;
     private Point<Fp>[] _points = null!;
-    private SignedMessage[] _certificates = null!;
     private MultiSignatureKeys _multi = null!;
     private int[] _signers = null!;
     private Fp _factor;
@@ -38,8 +37,8 @@ public class BlsBenchmarks
         _keys = _deal.Keys();
         _message = HashedMessage.Of(_statement);
         _shares = SharesOf(_message);
-        _certificates = [.. Enumerable.Range(0, 11).Select(i => Certified(HashedMessage.Of([(byte)i])))];
-        Certified(_message).Signature.CopyTo(_certificate);
+        if (!_keys.TryCombine(_message, _shares, _certificate, _bad))
+            throw new InvalidOperationException("good shares do not combine");
         _factor = FieldConstants.Half;
 
         // The shares of a threshold group are signatures of single keys as well.
@@ -75,9 +74,6 @@ public class BlsBenchmarks
     [Benchmark]
     public bool Verify_a_certificate_from_bytes() => _keys.Verify(HashedMessage.Of(_statement), _certificate);
 
-    [Benchmark(OperationsPerInvoke = 11)]
-    public bool Verify_one_of_eleven_certificates() => _keys.VerifyAll(_certificates);
-
     [Benchmark]
     public void Combine_a_quorum() => _coefficients.Combine(_points, out _);
 
@@ -99,14 +95,6 @@ public class BlsBenchmarks
 
     [Benchmark]
     public void Prepare_a_key() => _ = new PreparedG2(_keys.GroupKey.Point);
-
-    private SignedMessage Certified(HashedMessage message)
-    {
-        var signature = new byte[BlsSignature.CompressedSize];
-        if (!_keys.TryCombine(message, SharesOf(message), signature, _bad))
-            throw new InvalidOperationException("good shares do not combine");
-        return new SignedMessage(message, signature);
-    }
 
     private ThresholdShare[] SharesOf(HashedMessage message) => [.. _deal.Shares.Select((key, i) =>
     {

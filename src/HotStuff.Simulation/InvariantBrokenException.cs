@@ -3,11 +3,6 @@ namespace HotStuff.Simulation;
 /// <summary>An invariant of docs/internals/protocol.md does not hold. The message starts with its name.</summary>
 internal sealed class InvariantBrokenException : Exception
 {
-    /// <summary>Reports an unnamed violation.</summary>
-    public InvariantBrokenException()
-    {
-    }
-
     /// <summary>Reports a violation.</summary>
     public InvariantBrokenException(string message)
         : base(message)

@@ -13,9 +13,6 @@ internal sealed class ModelScheme(Committee committee) : IQuorumScheme
     private const int ShareSize = 8;
 
     /// <inheritdoc/>
-    public string Name => "model";
-
-    /// <inheritdoc/>
     public bool CombinesAtOnce => true;
 
     /// <inheritdoc/>

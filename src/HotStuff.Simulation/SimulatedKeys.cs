@@ -28,9 +28,6 @@ internal sealed record SimulatedKeys(Committee Committee, IReadOnlyList<IReplica
         };
     }
 
-    /// <summary>Creates real keys for one of <see cref="SignatureSuites.Names"/>.</summary>
-    public static SimulatedKeys Real(int size, string signatures = "ed25519") => Real(size, signedCommands: false, signatures);
-
     /// <summary>Creates real keys for one of <see cref="SignatureSuites.Names"/> and one of <see cref="ProtocolRules.Names"/>.</summary>
     public static SimulatedKeys Real(int size, bool signedCommands, string signatures = "ed25519", string protocol = "chained")
     {

@@ -62,15 +62,6 @@ internal sealed class RocksDbStore : IReplicaStore
     /// <inheritdoc/>
     public IReadOnlyList<Handover> Handovers => _handovers;
 
-    /// <summary>
-    /// Opens or creates a store in a dedicated directory, given any epoch's limits. Durability must be <see cref="Durability.Fsync"/> or
-    /// <see cref="Durability.Os"/>.
-    /// </summary>
-    /// <exception cref="StoreException">The store is in use, corrupt, stale or inaccessible, belongs to another chain, or has a newer
-    /// format.</exception>
-    public static RocksDbStore Open(string path, ChainId chain, ProtocolLimits limits, Durability durability) =>
-        Open(path, chain, replica: null, limits, durability);
-
     /// <summary>Opens or creates a store and binds it permanently to <paramref name="replica"/>, unless null.</summary>
     /// <exception cref="StoreException">As for the other overload, or the store belongs to another replica.</exception>
     public static RocksDbStore Open(string path, ChainId chain, ReplicaId? replica, ProtocolLimits limits, Durability durability)

@@ -19,15 +19,6 @@ internal sealed class FeedExchange(int self, Func<int> replicas, IActorRef feed)
     private readonly IActorRef _mediator = DistributedPubSub.Get(Context.System).Mediator;
     private bool _warned;
 
-    /// <summary>Made by <c>Props</c>.</summary>
-    public FeedExchange(int self, int replicas, IActorRef feed)
-        : this(self, () => replicas, feed)
-    {
-    }
-
-    /// <summary>Props of the actor, for a replica index, the replica count and the <see cref="FeedActor"/>.</summary>
-    public static Props Props(int self, int replicas, IActorRef feed) => Props(self, () => replicas, feed);
-
     /// <remarks><paramref name="replicas"/> returns the lowest replica index that has never been used.</remarks>
     internal static Props Props(int self, Func<int> replicas, IActorRef feed) =>
         Akka.Actor.Props.Create(() => new FeedExchange(self, replicas, feed));

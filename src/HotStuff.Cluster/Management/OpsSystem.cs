@@ -63,23 +63,6 @@ internal sealed class OpsSystem
 
     private Akka.Cluster.Cluster Cluster { get; }
 
-    /// <summary>Starts the system. It is listening on return and joins later.</summary>
-    /// <param name="settings">The node's settings.</param>
-    /// <param name="host">The default host, from the genesis file.</param>
-    /// <param name="port">The default management port, from the genesis file.</param>
-    /// <param name="seeds">The default seeds: host:port of the first two validators.</param>
-    /// <param name="loggers">Class names of Akka loggers; null for one that writes to the console.</param>
-    /// <param name="role"><c>replica</c> or <c>seed</c>.</param>
-    /// <exception cref="SettingsException">The port cannot be bound.</exception>
-    public static OpsSystem Start(
-        NodeSettings settings,
-        string host,
-        int port,
-        IReadOnlyList<string> seeds,
-        IReadOnlyList<string>? loggers = null,
-        string role = "replica") =>
-        Start(settings, host, port, seeds, loggers, role, null, SeedInterval);
-
     /// <summary>Starts the system. Without <paramref name="security"/>, members are not authenticated.</summary>
     internal static OpsSystem Start(
         NodeSettings settings,

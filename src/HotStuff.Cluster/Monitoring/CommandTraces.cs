@@ -39,9 +39,6 @@ internal sealed class CommandTraces
 
     private DateTimeOffset Now => _time.GetUtcNow();
 
-    /// <summary>Creates a replica's tracer; null if tracing is off.</summary>
-    public static CommandTraces? Create(TracesSettings settings, ReplicaId replica) => Create(settings, replica, HostRuntime.Default.Time);
-
     internal static CommandTraces? Create(TracesSettings settings, ReplicaId replica, TimeProvider time) =>
         settings.Enabled ? new CommandTraces(settings, replica, time) : null;
 

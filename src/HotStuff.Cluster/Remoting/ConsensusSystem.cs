@@ -38,21 +38,6 @@ internal static class ConsensusSystem
     /// <summary>The mailbox of actors that peers and clients can fill, see <see cref="ConsensusMailbox"/>.</summary>
     public const string Mailbox = "hotstuff.consensus-mailbox";
 
-    /// <summary>Starts the system; it is listening on return.</summary>
-    /// <param name="settings">The node's settings.</param>
-    /// <param name="self">This replica, as the genesis file describes it. Port 0 takes any free one (for tests).</param>
-    /// <param name="peers">All other replicas.</param>
-    /// <param name="limits">The chain's limits, from which the frame size follows.</param>
-    /// <param name="loggers">Class names of Akka loggers; null for the console.</param>
-    /// <exception cref="SettingsException">The port cannot be bound.</exception>
-    public static ActorSystem Start(
-        NodeSettings settings,
-        PeerAddress self,
-        IReadOnlyList<PeerAddress> peers,
-        ProtocolLimits limits,
-        IReadOnlyList<string>? loggers = null) =>
-        Start(NodeEnvironment.Real, settings, self, peers, limits, () => WireLimits.MaxFrameBytes(limits), null, loggers);
-
     /// <summary>
     /// Starts the system for a chain with changing limits. <paramref name="largest"/> bounds all epochs, and
     /// <paramref name="maxFrameBytes"/> the current one. A null <paramref name="secure"/> disables TLS.

@@ -159,12 +159,6 @@ internal sealed class Mempool
         return own;
     }
 
-    /// <summary>
-    /// Removes the batches that have expired at this height. A block with such a batch would get no votes, and the pending batch would keep
-    /// the cluster from going idle.
-    /// </summary>
-    public void Expire(Height height) => TakeExpired(height);
-
     /// <summary>Removes the batches expired at this height, and returns the local ones.</summary>
     /// <remarks>
     /// Each copy expires separately, since a client can sign different commands with different expiries under one batch key.

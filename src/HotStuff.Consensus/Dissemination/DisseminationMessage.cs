@@ -75,13 +75,6 @@ internal abstract record DisseminationMessage
             writer.Bytes(batch.Encoded.Span);
     }
 
-    public byte[] Encode()
-    {
-        var bytes = new byte[Size];
-        WriteTo(bytes);
-        return bytes;
-    }
-
     private protected static void Write(ref CanonicalWriter writer, DisseminationKind kind, BlockId block, ImmutableArray<int> positions)
     {
         writer.Byte((byte)kind);

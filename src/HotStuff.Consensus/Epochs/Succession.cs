@@ -13,9 +13,6 @@ internal sealed class Succession(ReplicaId self)
     private readonly Dictionary<ReplicaId, (Epoch Epoch, TimeSpan Until)> _answered = [];
     private readonly HashSet<ReplicaId> _ahead = [];
 
-    /// <summary>Handovers in epoch order.</summary>
-    public IReadOnlyCollection<Handover> Ended => _ended.Values;
-
     /// <summary>Records a handover.</summary>
     public void Note(Handover handover)
     {

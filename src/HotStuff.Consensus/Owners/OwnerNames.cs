@@ -30,7 +30,4 @@ internal sealed class OwnerNames(OwnerList listed, params IEnumerable<ListedOwne
 
     /// <summary><c>r0 (alpha), r3 (gamma)</c>.</summary>
     public string Labels(IEnumerable<ReplicaId> replicas) => string.Join(", ", replicas.Select(Label));
-
-    /// <summary><c>beta/service</c>, or only the grant's name if the owner is unknown. Any authority can put any text in a grant.</summary>
-    public string Caller(string? key, string grantName) => Of(key) is { } name ? $"{name}/{grantName}" : grantName;
 }

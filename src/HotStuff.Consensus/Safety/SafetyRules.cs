@@ -71,20 +71,6 @@ internal sealed partial class SafetyRules(Committee committee, IProtocolRules ru
         }
     }
 
-    /// <summary>
-    /// Sets the floor two views above the highest known view, after a record was lost. The lock was lost too, so votes now need a justify
-    /// above the floor.
-    /// </summary>
-    /// <remarks>
-    /// Safety. Let block X be committed with this replica's lost votes, all at or below the floor. Let Y be the first later certified block
-    /// that conflicts with X.
-    /// 1. A justify above the floor would certify a block between X and Y. That block would extend X, and so would Y.
-    /// 2. So Y's justify is not above the floor, and this replica did not vote for Y.
-    /// 3. The other honest replicas in X's quorum were locked and did not either.
-    /// 4. Quorums share an honest replica, so Y has no QC: a contradiction.
-    /// </remarks>
-    public void RaiseFloor(View shown) => RaiseFloor(shown, atMost: null);
-
     // atMost: known upper bound on the views of lost signatures.
     internal void RaiseFloor(View shown, View? atMost)
     {

@@ -5,9 +5,6 @@ namespace HotStuff.Crypto;
 /// <content>Statuses (last votes) of the one-round protocol.</content>
 internal sealed partial class MessageVerifier
 {
-    /// <summary>Verifies a forwarded proposal.</summary>
-    public Verification<Proposal> Verify(Unverified<ForwardedProposal> forwarded) => Begin(forwarded.Value).Finish();
-
     internal ProposalVerification Begin(ForwardedProposal forwarded)
     {
         var refusal = _committee.Contains(forwarded.Sender) ? Check(forwarded.Proposal) : Refusal.UnknownReplica;

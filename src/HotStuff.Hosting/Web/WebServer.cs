@@ -55,12 +55,6 @@ internal sealed class WebServer : IAsyncDisposable
 
     internal NodeMetrics? Metrics => _metrics.Metrics;
 
-    /// <summary>Starts the server, and returns once it listens.</summary>
-    /// <exception cref="SettingsException">The address cannot be bound.</exception>
-    /// <exception cref="ConfigurationProblemException">The token or the certificate cannot be read.</exception>
-    public static Task<WebServer> StartAsync(HttpSettings settings, IOperatedNode node, CancellationToken cancellation = default) =>
-        StartAsync(settings, HttpFiles.Load(settings), node, cancellation);
-
     /// <summary>Takes ownership of preloaded files.</summary>
     internal static Task<WebServer> StartAsync(
         HttpSettings settings, HttpFiles files, IOperatedNode node, CancellationToken cancellation) => StartAsync(

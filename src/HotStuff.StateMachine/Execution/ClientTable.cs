@@ -124,13 +124,6 @@ internal sealed class ClientTable
         ForgetBeyondCapacity();
     }
 
-    /// <summary>Applies those commands of a batch that have not executed yet, and returns the results of all its commands.</summary>
-    public SegmentResults Execute(CommandSegment segment, IStateMachine machine) => Execute(segment, machine, Height.Genesis);
-
-    /// <summary>Applies a batch's unexecuted commands at a block height, and returns the results of all its commands.</summary>
-    public SegmentResults Execute(CommandSegment segment, IStateMachine machine, Height height) =>
-        Execute(segment, machine, ExecutionRules.WithoutChain(height));
-
     /// <summary>
     /// Applies a batch's unexecuted commands, given the first command's context, and returns the results of all its commands.
     /// </summary>
@@ -524,15 +517,6 @@ internal sealed class ClientTable
         destination.Advance(writer.Length);
         destination.Write(results.Encoded.Span);
         return writer.Length + results.Encoded.Length;
-    }
-
-    /// <summary>
-    /// Reads a table from untrusted bytes; null if it is malformed or exceeds the limits. The table's counters start from the given values.
-    /// </summary>
-    public static ClientTable? TryRead(ref CanonicalReader reader, ProtocolLimits limits, ClientTableCounters counters)
-    {
-        ArgumentNullException.ThrowIfNull(limits);
-        return TryRead(ref reader, limits, limits.ClientWindow, counters);
     }
 
     /// <summary>Also accepts windows wider than the current limit.</summary>

@@ -23,9 +23,6 @@ internal readonly record struct ExecutionRules(ProtocolLimits Limits, int Versio
     /// <summary>The command size limit, with a minimum that keeps queries usable.</summary>
     public static int MaxQueryBytes(ProtocolLimits limits) => Math.Max(limits.MaxCommandBytes, 1024);
 
-    /// <summary>The context of a command that a program executes outside any chain.</summary>
-    public static CommandContext WithoutChain(Height height) => new() { Height = height };
-
     /// <summary>The context of a block's first command. The client table adds each command's position, session and grant.</summary>
     public CommandContext ForCommand(BlockId block, Height height, DateTimeOffset? time) => new CommandContext
     {

@@ -67,13 +67,6 @@ internal sealed class SegmentResults
     /// <summary>The batch that gave exactly these results, if it has the <see cref="ReceiptMark"/>. Never stored.</summary>
     internal CommandSegment? MarkedBatch { get; private init; }
 
-    /// <summary>
-    /// Fully validates untrusted bytes. Returns null unless they are exactly <paramref name="count"/> results with valid sequence numbers.
-    /// <paramref name="encoded"/> is retained and must not change.
-    /// </summary>
-    public static SegmentResults? TryRead(ClientId client, long firstSequence, int count, ReadOnlyMemory<byte> encoded) =>
-        TryRead(client, firstSequence, count, encoded, null);
-
     /// <summary>Validates and retains untrusted results, with their execution; null if they are invalid.</summary>
     public static SegmentResults? TryRead(
         ClientId client, long firstSequence, int count, ReadOnlyMemory<byte> encoded, Execution? execution)

@@ -64,8 +64,6 @@ internal static class RightsCommand
 
     internal static bool Is(ReadOnlySpan<byte> command) => command.StartsWith(Mark);
 
-    internal static bool IsRevocation(ReadOnlySpan<byte> command) => Is(command) && ContentOf(command) is [Revocation, ..];
-
     /// <summary>The unverified <see cref="ClientGrant.AuthorityKey"/> of a presented grant; null for other commands.</summary>
     internal static string? KeyClaimedBy(ReadOnlySpan<byte> command) =>
         Is(command) && ContentOf(command) is [Use, .. { Length: > SegmentProof.SignatureSize and <= MaxUseBytes } use]

@@ -40,9 +40,6 @@ internal interface ISnapshotStore
     /// <summary>Like <see cref="ReadChunk"/>, but throws an error of the file system, which says nothing about the chunk.</summary>
     internal byte[]? ReadChunkOrThrow(Digest snapshot, int chunk) => ReadChunk(snapshot, chunk);
 
-    /// <summary>Reads and verifies all chunks; null as for <see cref="ReadChunk"/>.</summary>
-    byte[]? ReadAll(Digest snapshot);
-
     /// <summary>Opens a stream that verifies each chunk; null if absent.</summary>
     SnapshotStream? Open(Digest snapshot) => Open(snapshot, 0);
 

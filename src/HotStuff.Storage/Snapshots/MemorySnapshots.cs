@@ -35,8 +35,6 @@ internal sealed class MemorySnapshots : ISnapshotStore
     public byte[]? ReadChunk(Digest snapshot, int chunk) =>
         Find(snapshot) is { } stored && (uint)chunk < (uint)stored.Chunks.Length ? stored.Chunks[chunk].ToArray() : null;
 
-    public byte[]? ReadAll(Digest snapshot) => SnapshotStream.ReadAll(this, snapshot);
-
     public IPartialSnapshot Fetch(SnapshotManifest manifest, CheckpointCertificate certificate) => new Partial(this, manifest, certificate);
 
     public void Prune(Height below)

@@ -87,8 +87,6 @@ internal sealed partial class SnapshotFiles : ISnapshotStore, IDisposable
         return Read(manifest, manifest.StartOf(chunk), bytes) && manifest.IsChunk(chunk, bytes) ? bytes : Forget(manifest);
     }
 
-    public byte[]? ReadAll(Digest snapshot) => SnapshotStream.ReadAll(this, snapshot);
-
     public void Prune(Height below)
     {
         lock (_gate)

@@ -43,9 +43,6 @@ internal sealed class SnapshotManifest
     /// <summary>Snapshot bytes, 1 to <see cref="MaxSize"/>.</summary>
     public long Size { get; }
 
-    /// <summary>Legacy <see cref="Size"/>, valid up to <see cref="MaxBytes"/>.</summary>
-    public int Length => (int)Math.Min(Size, int.MaxValue);
-
     /// <summary>Bytes per chunk, except the last.</summary>
     public int ChunkBytes { get; }
 
@@ -85,9 +82,6 @@ internal sealed class SnapshotManifest
 
     /// <summary>A chunk's byte length.</summary>
     public int LengthOf(int chunk) => (int)Math.Min(ChunkBytes, Size - StartOf(chunk));
-
-    /// <summary>Legacy <see cref="StartOf"/> and <see cref="LengthOf"/>, valid up to <see cref="MaxBytes"/>.</summary>
-    public (int Start, int Length) RangeOf(int chunk) => (checked((int)StartOf(chunk)), LengthOf(chunk));
 
     /// <summary>Whether the bytes match the chunk.</summary>
     public bool IsChunk(int chunk, ReadOnlySpan<byte> bytes) =>

@@ -85,24 +85,6 @@ internal sealed class SnapshotStream : Stream
     /// <inheritdoc/>
     public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
-    /// <inheritdoc cref="ISnapshotStore.ReadAll"/>
-    internal static byte[]? ReadAll(ISnapshotStore store, Digest snapshot)
-    {
-        using var stream = store.Open(snapshot);
-        if (stream is not { Length: <= SnapshotManifest.MaxBytes })
-            return null;
-        var bytes = new byte[stream.Length];
-        try
-        {
-            stream.ReadExactly(bytes);
-            return bytes;
-        }
-        catch (InvalidDataException)
-        {
-            return null;
-        }
-    }
-
     private InvalidDataException Broken()
     {
         IsBroken = true;

@@ -249,10 +249,10 @@ public sealed class RecoveryTests
         foreach (var block in blocks)
             tree.Add(block, null);
         var safety = _inputs.Safety(0, SafetyRecord.Initial(_inputs.GenesisQc));
-        safety.RaiseFloor(new View(5));
+        safety.RaiseFloor(new View(5), atMost: null);
         safety.ReplaceLostLock(new View(1));
 
-        safety.RaiseFloor(new View(5));
+        safety.RaiseFloor(new View(5), atMost: null);
         Assert.Equal(Refusal.BelowFloor, safety.SignVote(blocks[1], tree, out _));
         safety.ReplaceLostLock(new View(1));
         Assert.Null(safety.SignVote(blocks[1], tree, out _));

@@ -37,7 +37,7 @@ public sealed class EncodingTests
     public void A_manifest_round_trips()
     {
         var read = SnapshotManifest.TryDecode(Manifest.Encode(), Small)!;
-        Assert.Equal((Manifest.Digest, Manifest.Length, 3), (read.Digest, read.Length, read.Chunks.Length));
+        Assert.Equal((Manifest.Digest, Manifest.Size, 3), (read.Digest, read.Size, read.Chunks.Length));
         Assert.Equal((2048, 452), read.RangeOf(2));
     }
 

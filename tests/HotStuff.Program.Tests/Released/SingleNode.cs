@@ -26,7 +26,7 @@ public sealed class SingleNode : IAsyncLifetime
             "hotstuff { log-level = off, durability = memory, ops.enabled = off, http.gateway = on }");
         var settings = NodeSettings.From(config.WithFallback(NodeConfiguration.Reference));
         _node = await ReplicaNode.StartAsync(settings, genesis, _signer, new KeyValueStore(), []);
-        _server = await WebServer.StartAsync(settings.Http, _node);
+        _server = await WebServer.StartAsync(settings.Http, HttpFiles.Load(settings.Http), _node, CancellationToken.None);
         _client.BaseAddress = _server.Address;
         _client.DefaultRequestHeaders.Authorization = new("Bearer", await File.ReadAllTextAsync(_server.GeneratedTokenFile!));
     }

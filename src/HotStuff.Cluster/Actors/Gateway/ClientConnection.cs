@@ -107,21 +107,6 @@ internal sealed class ClientConnection
 
     private TimeSpan Pause => _options.TimeProvider.GetElapsedTime(_options.TimeProvider.GetTimestamp(), Volatile.Read(ref _pausedUntil));
 
-    /// <summary>Sends signed results.</summary>
-    /// <param name="batch">The results.</param>
-    /// <param name="signature">
-    /// This replica's signature over <see cref="SignedBytes.Reply(ChainId, ReplicaId, ClientId, Digest)"/> with
-    /// <see cref="SegmentResults.DigestOf"/>. With signed commands, it covers
-    /// <see cref="SignedBytes.Reply(ChainId, Epoch, ReplicaId, ClientId, Digest)"/> with <see cref="SegmentResults.ReceiptsOf"/>.
-    /// </param>
-    /// <param name="next">The expected next proposer, or null.</param>
-    /// <returns>False if the connection is closed, the client is not reading, or the batch exceeds <see cref="MaxRepliesBytes"/>.</returns>
-    public bool TrySendReplies(IReadOnlyList<SegmentResults> batch, Signature signature, ReplicaId? next)
-    {
-        ArgumentNullException.ThrowIfNull(batch);
-        return TrySendResults(batch, Epoch.Genesis, signature, next);
-    }
-
     /// <summary>
     /// Rejects a batch with a one-line text, but does not <see cref="Release"/> its credit. <paramref name="retryAfter"/> applies to
     /// <see cref="RejectReason.Overloaded"/> and <see cref="RejectReason.WindowFull"/>.
@@ -131,17 +116,6 @@ internal sealed class ClientConnection
         ArgumentNullException.ThrowIfNull(segment);
         return _outbox.TrySendRejected(segment, reason, text, retryAfter);
     }
-
-    /// <summary>Answers a query with the state machine's result at <paramref name="height"/>.</summary>
-    public bool TrySendQueryReply(long id, Height height, ReadOnlyMemory<byte> result) =>
-        TrySendQueryReply(id, height, result, QueryOutcome.Answered);
-
-    /// <summary>
-    /// Answers a query or reports its failure. Clients that do not sign their commands cannot parse failure replies, so they are not sent
-    /// any.
-    /// </summary>
-    public bool TrySendQueryReply(long id, Height height, ReadOnlyMemory<byte> result, QueryOutcome outcome) =>
-        TrySendAnswer(new ExecutorActor.Answered(this, id, height, result) { Outcome = outcome });
 
     /// <summary>Answers a status request.</summary>
     public bool TrySendStatus(long id, NodeStatus status)
@@ -162,9 +136,6 @@ internal sealed class ClientConnection
 
     /// <inheritdoc/>
     public override string ToString() => $"{ClientId} at {Remote}";
-
-    internal bool TrySendResults(IReadOnlyList<SegmentResults> batch, Epoch epoch, Signature signature, ReplicaId? next) =>
-        TrySendResults(WireValues.ToWire(_options.Replica, epoch, batch, signature, next));
 
     internal bool TrySendResults(Replies replies) => _outbox.TrySendResults(replies);
 

@@ -48,9 +48,6 @@ internal sealed class CurrentReplicas(string genesisHelp = "The genesis file of 
     public ClusterDirectory? LocalCluster(ParseResult arguments) =>
         CommonOptions.FindCluster(arguments.GetValue(_genesis), arguments.GetValue(_directory));
 
-    public string GenesisFile(ParseResult arguments) =>
-        LocalCluster(arguments)?.GenesisFile ?? Path.GetFullPath(arguments.GetValue(_genesis)!);
-
     public ClientOptions Read(ParseResult arguments, Genesis? genesis = null) => new()
     {
         Genesis = genesis ?? CommonOptions.FindGenesis(arguments.GetValue(_genesis), arguments.GetValue(_directory)),

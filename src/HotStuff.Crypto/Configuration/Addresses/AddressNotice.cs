@@ -17,9 +17,6 @@ namespace HotStuff.Crypto;
 /// </remarks>
 internal sealed record AddressNotice(ReplicaId Replica, ReplicaAddress Address, long Number, Signature Signature)
 {
-    /// <summary>Maximum size of a notice, in bytes.</summary>
-    public const int MaxBytes = Header + byte.MaxValue + Ed25519PublicKeys.SignatureSize;
-
     private const int Header = 4 + 8 + (5 * 2) + 1;
 
     /// <summary>Creates a signed notice.</summary>

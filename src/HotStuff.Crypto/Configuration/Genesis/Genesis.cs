@@ -74,18 +74,6 @@ public sealed class Genesis
     /// <summary>The full path of the file, whose readers remember later epochs; null if they remember none.</summary>
     internal string? Source { get; private set; }
 
-    /// <summary>Creates a genesis in memory.</summary>
-    /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
-    internal static Genesis Create(
-        string chain,
-        string protocol,
-        string leaders,
-        string signatures,
-        ProtocolLimits limits,
-        IEnumerable<Validator> validators,
-        IEnumerable<string>? commitments = null) =>
-        new("genesis", new EpochTerms(chain, protocol, leaders, signatures, limits, [.. validators], [.. commitments ?? []]));
-
     /// <summary>Reads a genesis file.</summary>
     /// <remarks>
     /// Clients and nodes that use the result remember later epochs in a second file. It is in the same folder, unless the environment

@@ -12,9 +12,6 @@ internal sealed class BlsMultiScheme(Committee committee, MultiSignatureKeys key
 {
     internal const string SchemeName = "bls-multi";
 
-    /// <inheritdoc/>
-    public override string Name => SchemeName;
-
     private int BitmapSize => SignerBitmap.SizeOf(Committee);
 
     /// <inheritdoc/>

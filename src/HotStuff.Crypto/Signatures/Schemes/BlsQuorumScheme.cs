@@ -26,9 +26,6 @@ internal abstract class BlsQuorumScheme : IQuorumScheme
     }
 
     /// <inheritdoc/>
-    public abstract string Name { get; }
-
-    /// <inheritdoc/>
     public bool CombinesAtOnce => false;
 
     private protected Committee Committee { get; }

@@ -11,9 +11,6 @@ internal sealed class BlsThresholdScheme(Committee committee, ThresholdKeys keys
     internal const string SchemeName = "bls";
 
     /// <inheritdoc/>
-    public override string Name => SchemeName;
-
-    /// <inheritdoc/>
     public override bool VerifyCombined(ReadOnlySpan<byte> statement, Signature combined) =>
         combined.Bytes.Length == BlsSignature.CompressedSize && keys.Verify(Hash(statement), combined.Bytes.Span);
 

@@ -20,15 +20,6 @@ internal sealed class DigestCache
         _generation = capacity / 2;
     }
 
-    public int Count
-    {
-        get
-        {
-            lock (_lock)
-                return _young.Count + _old.Count;
-        }
-    }
-
     /// <summary>Hashes signer, statement and signature into a cache key. A length prefix makes the encoding unambiguous.</summary>
     public static Digest KeyOf(int signer, ReadOnlySpan<byte> statement, ReadOnlySpan<byte> signature)
     {

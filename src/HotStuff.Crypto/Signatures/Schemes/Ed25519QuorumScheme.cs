@@ -29,9 +29,6 @@ internal sealed class Ed25519QuorumScheme : IQuorumScheme
     }
 
     /// <inheritdoc/>
-    public string Name => SchemeName;
-
-    /// <inheritdoc/>
     public bool CombinesAtOnce => _known is not null;
 
     /// <summary>Number of signature verifications, excluding cache hits.</summary>

@@ -5,9 +5,6 @@ namespace HotStuff.Crypto;
 /// <summary>Combines signature shares into certificates. Immutable and thread-safe. Never throws on malformed peer input.</summary>
 internal interface IQuorumScheme
 {
-    /// <summary>Name in the genesis file and options, such as <c>ed25519</c>.</summary>
-    string Name { get; }
-
     /// <summary>Whether combining verified shares is cheap enough for the thread that counts votes.</summary>
     bool CombinesAtOnce { get; }
 

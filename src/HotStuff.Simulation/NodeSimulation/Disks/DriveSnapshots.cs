@@ -20,8 +20,6 @@ internal sealed class DriveSnapshots(Drive drive, SimulatedProcess process) : IS
         return drive.Snapshots.ReadChunk(snapshot, chunk);
     }
 
-    public byte[]? ReadAll(Digest snapshot) => SnapshotStream.ReadAll(this, snapshot);
-
     public IPartialSnapshot Fetch(SnapshotManifest manifest, CheckpointCertificate certificate) => Writable().Fetch(manifest, certificate);
 
     public void Prune(Height below) => Writable().Prune(below);

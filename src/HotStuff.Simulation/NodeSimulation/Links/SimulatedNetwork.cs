@@ -17,8 +17,6 @@ internal sealed class SimulatedNetwork(Agenda agenda, NodePlan plan, Dice dice)
 
     public Agenda Agenda => agenda;
 
-    public Dice Dice => dice;
-
     /// <summary>The bytes that a connection buffers before a write has to wait for the reader.</summary>
     public int Window => plan.Window;
 

@@ -143,7 +143,7 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     public void ReplyToAll(SegmentResults results)
     {
         foreach (var connection in _connections.Keys)
-            connection.TrySendReplies([results], Signature.None, next: null);
+            connection.TrySendResults(WireValues.ToWire(Replica, Epoch.Genesis, [results], Signature.None, next: null));
     }
 
     public void CloseConnections()
@@ -271,6 +271,7 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
         var statement = cluster.Genesis.Limits.SignedCommands
             ? SignedBytes.Reply(chain, Chain.Latest.Epoch, Replica, of, SegmentResults.ReceiptsOf(batch))
             : SignedBytes.Reply(chain, Replica, of, SegmentResults.DigestOf(batch));
-        client.TrySendResults(batch, Chain.Latest.Epoch, Sign(_signer.Sign(Chain.Latest.Committee.Scope.Bind(statement))), Proposer);
+        var signature = Sign(_signer.Sign(Chain.Latest.Committee.Scope.Bind(statement)));
+        client.TrySendResults(WireValues.ToWire(Replica, Chain.Latest.Epoch, batch, signature, Proposer));
     }
 }

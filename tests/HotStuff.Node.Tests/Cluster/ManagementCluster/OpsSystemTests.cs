@@ -63,8 +63,8 @@ public sealed class OpsSystemTests : IAsyncLifetime
     {
         var (a, b) = await StartTwo();
         var received = new ConcurrentQueue<FeedFrame>();
-        var exchange = a.System.ActorOf(FeedExchange.Props(0, 4, ActorRefs.Nobody));
-        b.System.ActorOf(FeedExchange.Props(1, 4, b.System.ActorOf(Props.Create(() => new Feed(received)))));
+        var exchange = a.System.ActorOf(FeedExchange.Props(0, () => 4, ActorRefs.Nobody));
+        b.System.ActorOf(FeedExchange.Props(1, () => 4, b.System.ActorOf(Props.Create(() => new Feed(received)))));
         var frame = new FeedFrame
         {
             Replica = 0,

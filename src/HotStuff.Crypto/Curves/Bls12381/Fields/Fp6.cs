@@ -20,14 +20,6 @@ internal struct Fp6
         Fp6Wide.Reduce(wide, out r);
     }
 
-    /// <summary>r = a + b, without carries.</summary>
-    public static void Add(in Fp6 a, in Fp6 b, out Fp6 r)
-    {
-        Fp2.Add(a.C0, b.C0, out r.C0);
-        Fp2.Add(a.C1, b.C1, out r.C1);
-        Fp2.Add(a.C2, b.C2, out r.C2);
-    }
-
     public static void AddCarried(in Fp6 a, in Fp6 b, out Fp6 r)
     {
         Fp2.AddCarried(a.C0, b.C0, out r.C0);

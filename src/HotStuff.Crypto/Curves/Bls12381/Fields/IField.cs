@@ -7,8 +7,6 @@ namespace HotStuff.Curves;
 internal interface IField<T>
     where T : unmanaged, IField<T>
 {
-    static abstract T Zero { get; }
-
     static abstract T One { get; }
 
     /// <summary>r = a * b: (4, 1) or less.</summary>

@@ -4,8 +4,3 @@ namespace HotStuff.Bls12381;
 /// <param name="Participant">The participant's number, starting at 1.</param>
 /// <param name="Signature">48 bytes compressed, or 96 bytes uncompressed, which is faster to combine.</param>
 internal readonly record struct ThresholdShare(int Participant, ReadOnlyMemory<byte> Signature);
-
-/// <summary>A message and its group signature, for batch verification.</summary>
-/// <param name="Message">The signed message.</param>
-/// <param name="Signature">48 or 96 bytes.</param>
-internal readonly record struct SignedMessage(HashedMessage Message, ReadOnlyMemory<byte> Signature);

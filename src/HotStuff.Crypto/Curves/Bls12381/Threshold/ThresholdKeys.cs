@@ -44,11 +44,6 @@ internal sealed class ThresholdKeys : ParticipantKeys
     /// <summary>Verifies a group signature of 48 or 96 bytes.</summary>
     public bool Verify(in HashedMessage message, ReadOnlySpan<byte> signature) => GroupKey.Verify(message, signature);
 
-    /// <summary>
-    /// Verifies several signatures at once; true if there are none. Each further signature costs about a quarter of the first.
-    /// </summary>
-    public bool VerifyAll(ReadOnlySpan<SignedMessage> signed) => CombinedVerification.Verify(GroupKey, signed);
-
     private protected override void Combine(ReadOnlySpan<int> participants, ReadOnlySpan<Point<Fp>> shares, out Point<Fp> combined) =>
         _coefficients.Of(participants).Combine(shares, out combined);
 

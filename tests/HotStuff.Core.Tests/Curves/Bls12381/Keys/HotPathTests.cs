@@ -46,13 +46,6 @@ public sealed class HotPathTests : IDisposable
     }
 
     [Fact]
-    public void Verifying_several_allocates_nothing()
-    {
-        var signed = Enumerable.Repeat(new SignedMessage(_message, _signature), 5).ToArray();
-        Assert.Equal(0, Allocated(() => Assert.True(_keys.VerifyAll(signed))));
-    }
-
-    [Fact]
     public void Multi_signatures_of_known_signers_allocate_nothing_either()
     {
         var keys = new MultiSignatureKeys(_deal.Shares.Select(share => share.ToPublicKey()), 3);

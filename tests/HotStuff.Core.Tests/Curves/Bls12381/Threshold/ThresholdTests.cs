@@ -308,30 +308,6 @@ public sealed class ThresholdTests
     }
 
     [Fact]
-    public void Batch_verification_fails_if_one_certificate_is_invalid()
-    {
-        using var deal = ThresholdDealer.Deal(3, 4);
-        var keys = deal.Keys();
-        var signed = Enumerable.Range(0, 6).Select(i =>
-        {
-            var message = HashedMessage.Of([(byte)i]);
-            return new SignedMessage(message, Combined(keys, message, Shares(deal, message)));
-        }).ToArray();
-
-        for (var count = 0; count <= signed.Length; count++)
-            Assert.True(keys.VerifyAll(signed.AsSpan(0, count)));
-
-        // Swapped signatures have the right sum: only the weights detect the swap.
-        (signed[1], signed[4]) = (signed[1] with { Signature = signed[4].Signature }, signed[4] with { Signature = signed[1].Signature });
-        Assert.False(keys.VerifyAll(signed));
-        Assert.True(keys.VerifyAll(signed.AsSpan(2, 2)));
-        Assert.False(keys.VerifyAll([signed[0] with { Signature = Strangers.Move(signed[0].Signature) }, signed[2]]));
-        signed[0] = signed[0] with { Signature = new byte[48] };
-        Assert.False(keys.VerifyAll(signed.AsSpan(0, 1)));
-        Assert.False(keys.VerifyAll(signed.AsSpan(0, 2)));
-    }
-
-    [Fact]
     public void Lagrange_fractions_are_reduced() => Gen.Int[1, 12].Array[1, 12].Where(ids => ids.Distinct().Count() == ids.Length).Sample(
         ids =>
         {
