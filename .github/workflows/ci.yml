@@ -7,7 +7,8 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        stage: [build, quick, libraries, program, lifetime, network, protocol]
+        # The stages of .ci/run all, in parallel.
+        stage: [build, quick, libraries, stored, manual, program, lifetime, network, protocol, simulator]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
