@@ -5,10 +5,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Clients;
 
-/// <summary>
-/// The gateway of a chain with unsigned commands, whose clients may run release 0.1.0. They have no key to prove, and expect a signature
-/// only on results.
-/// </summary>
+/// <summary>The gateway of a chain with unsigned commands. Its clients prove no key, and expect only results to be signed.</summary>
 internal sealed class UnsignedClients : SignedClients
 {
     public override bool NeedsReceiptsIfUnmarked => false;

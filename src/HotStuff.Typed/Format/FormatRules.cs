@@ -1,6 +1,6 @@
 namespace HotStuff.Typed;
 
-/// <summary>The behavior of the latest typed format, wherever an earlier one differs. The classes in Compat override it.</summary>
+/// <summary>The behavior of the latest typed format, wherever an earlier one differs. OldChains has the overrides.</summary>
 internal class FormatRules(MachineState state, StoredResponses responses)
 {
     public StoredResponses Responses => responses;
