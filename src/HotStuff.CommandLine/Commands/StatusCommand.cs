@@ -43,10 +43,17 @@ internal sealed class StatusCommand : HostCommand
         return ExitCode.Ok;
     }
 
-    /// <summary>In the latest format, a missing quota is the members' choice. Unsigned commands rule out typed services.</summary>
+    /// <summary>In the latest format, a missing quota is the members' choice.</summary>
     private void AdviseUpdate(ParseResult arguments, ProtocolLimits limits)
     {
-        if (limits.TypedFormat >= ProtocolLimits.LatestTypedFormat || !limits.SignedCommands)
+        if (!limits.SignedCommands)
+        {
+            Console.Out.WriteLine("The chain has unsigned commands, which one faulty replica can forge. No epoch can change that:");
+            Console.Out.WriteLine("  found a new chain, and copy the data to it.");
+            return;
+        }
+
+        if (limits.TypedFormat >= ProtocolLimits.LatestTypedFormat)
             return;
         var options = _current.Repeat(arguments).Concat(new LimitOptions().ToUpdate(limits));
         Console.Out.WriteLine($"The chain has typed format {limits.TypedFormat}. Once all replicas and clients are upgraded, update it:");

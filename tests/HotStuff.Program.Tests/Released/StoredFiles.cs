@@ -1,5 +1,6 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using System.Text.Json.Nodes;
 
 namespace HotStuff.Released.Tests;
 
@@ -17,4 +18,18 @@ internal static class StoredFiles
         TarFile.ExtractToDirectory(content, files.Path, overwriteFiles: false);
         return files.File(Path.GetFileName(archive));
     }
+
+    /// <summary>Compares an audit's export in the file <c>commands</c> with the one that the release wrote.</summary>
+    public static void AssertExportIsExpected(string chain)
+    {
+        var (expected, exported) = (File.ReadAllLines($"{chain}/commands.expected"), File.ReadAllLines($"{chain}/commands"));
+        Assert.Equal(expected.Length, exported.Length);
+        Assert.All(expected.Zip(exported), line => AssertHasMembers(line.First, line.Second));
+    }
+
+    /// <summary>Compares two JSON objects. Later versions may add members.</summary>
+    public static void AssertHasMembers(string expected, string actual) => Assert.Subset(MembersOf(actual), MembersOf(expected));
+
+    private static HashSet<string> MembersOf(string json) =>
+        [.. JsonNode.Parse(json)!.AsObject().Select(member => $"{member.Key}: {member.Value?.ToJsonString()}")];
 }

@@ -29,10 +29,7 @@ public sealed class StoredHistoryTests : IDisposable
 
         await RunAsync(chain, "audit", $"{chain}/archive", "--key-value", "--export", $"{chain}/commands");
 
-        var expected = await File.ReadAllLinesAsync($"{chain}/commands.expected");
-        var exported = await File.ReadAllLinesAsync($"{chain}/commands");
-        Assert.Equal(expected.Length, exported.Length);
-        Assert.All(expected.Zip(exported), line => AssertHasMembers(line.First, line.Second));
+        StoredFiles.AssertExportIsExpected(chain);
     }
 
     [Fact]
@@ -81,7 +78,7 @@ public sealed class StoredHistoryTests : IDisposable
 
         var page = await InspectAsync(chain, $"{chain}/{backup}", view);
 
-        AssertHasMembers(await File.ReadAllTextAsync($"{chain}/{backup}.expected"), page);
+        StoredFiles.AssertHasMembers(await File.ReadAllTextAsync($"{chain}/{backup}.expected"), page);
     }
 
     [Theory]
@@ -207,10 +204,4 @@ public sealed class StoredHistoryTests : IDisposable
 
     private static Task<string> InspectAsync(string chain, string backup, string view) =>
         RunAsync(chain, ["inspect", backup, "--key-value", "--json", .. view.Split(' ')]);
-
-    // Later versions may add members.
-    private static void AssertHasMembers(string expected, string actual) => Assert.Subset(MembersOf(actual), MembersOf(expected));
-
-    private static HashSet<string> MembersOf(string json) =>
-        [.. JsonNode.Parse(json)!.AsObject().Select(member => $"{member.Key}: {member.Value?.ToJsonString()}")];
 }
