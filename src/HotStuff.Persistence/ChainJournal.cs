@@ -12,7 +12,6 @@ internal sealed class ChainJournal(Config config) : AsyncWriteJournal
     private const int DeletionsInFlight = 16;
 
     private readonly StoreClient _store = StoreClient.Of(Context.System, config);
-    private readonly SharedSpaceGuard? _sharedSpace = SharedSpaceGuard.Of(Context.System, config);
     private readonly Payloads _payloads = Payloads.OfJournal(Context.System, Context.Self.Path.Name, config);
     private readonly RequestOrder _writes = new();
 
@@ -32,8 +31,6 @@ internal sealed class ChainJournal(Config config) : AsyncWriteJournal
         using var afterWrites = await _writes.EnterAsync(persistenceId);
         var end = await EventsOf(persistenceId).EndAsync(cancellationToken);
         await _store.Import.CheckRecoveryAsync(persistenceId, hasData: end.Position > 0, cancellationToken);
-        if (end.Position == 0 && _sharedSpace is not null)
-            await _sharedSpace.CheckEventsAsync(persistenceId, cancellationToken);
         RecoveryReads.Current.End = end;
         _writers.NoteRecovered(persistenceId, end.Position);
         return end.Position;

@@ -15,7 +15,6 @@ internal sealed class ChainSnapshotStore(Config config) : SnapshotStore
     private static readonly TimeSpan FormatCheckInterval = TimeSpan.FromMinutes(1);
 
     private readonly StoreClient _store = StoreClient.Of(Context.System, config);
-    private readonly SharedSpaceGuard? _sharedSpace = SharedSpaceGuard.Of(Context.System, config);
     private readonly SnapshotRequests _requests = new(
         Context.Self,
         Payloads.OfSnapshotStore(Context.System, Context.Self.Path.Name, config),
@@ -54,8 +53,6 @@ internal sealed class ChainSnapshotStore(Config config) : SnapshotStore
         // The journal's own check comes too late if the import ends between the two reads.
         await _store.Import.CheckAsync(hasData: false, cancellationToken);
         var info = await SelectAsync(persistenceId, criteria, cancellationToken);
-        if (info is null && _sharedSpace is not null)
-            await _sharedSpace.CheckSnapshotsAsync(persistenceId, cancellationToken);
         RecoveryReads.Current.IsSnapshotCurrent = async () => await SelectAsync(persistenceId, criteria, _store.Stopped) == info;
         if (info is null)
             return null;

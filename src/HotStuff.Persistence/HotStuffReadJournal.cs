@@ -18,14 +18,12 @@ public sealed class HotStuffReadJournal : IPersistenceIdsQuery, ICurrentPersiste
     private readonly StoreClient _store;
     private readonly Payloads _payloads;
     private readonly EventAdapters _adapters;
-    private readonly SharedSpaceGuard? _sharedSpace;
 
     internal HotStuffReadJournal(ExtendedActorSystem system, Config config)
     {
         var (persistence, journal) = (Akka.Persistence.Persistence.Instance.Apply(system), config.GetString("write-plugin"));
         journal = string.IsNullOrEmpty(journal) ? system.Settings.Config.GetString("akka.persistence.journal.plugin") : journal;
         _store = StoreClient.Of(system, config, PluginSections.Journal(system.Settings.Config, journal));
-        _sharedSpace = SharedSpaceGuard.OfQueries(system, config, PluginSections.Journal(system.Settings.Config, journal));
         _payloads = new Payloads(system);
         _adapters = persistence.AdaptersFor(journal);
     }
@@ -71,8 +69,7 @@ public sealed class HotStuffReadJournal : IPersistenceIdsQuery, ICurrentPersiste
     private static Source<IndexEntry, NotUsed> Entries(IndexReader reader, long first, long last) =>
         Source.From(() => reader.ReadAsync(first, last)).SelectMany(page => page).Buffer(16, OverflowStrategy.Backpressure);
 
-    private IndexReader Reader(EventIndex index, string name, bool isLive = false) =>
-        new(_store, index, name, isLive) { SharedSpace = _sharedSpace };
+    private IndexReader Reader(EventIndex index, string name, bool isLive = false) => new(_store, index, name, isLive);
 
     private Source<string, NotUsed> Ids(bool isLive) =>
         Entries(Reader(EventIndex.Ids, "", isLive), 1, long.MaxValue).Select(entry => entry.Id);

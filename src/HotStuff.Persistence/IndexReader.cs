@@ -13,8 +13,6 @@ internal sealed record IndexEntry(string Id, long Sequence, EventRecord Record, 
 /// <summary>Reads one index in pages. A live reader waits out an outage, and any other fails after the client's timeout.</summary>
 internal sealed class IndexReader(StoreClient store, EventIndex index, string name, bool isLive = false)
 {
-    public SharedSpaceGuard? SharedSpace { get; init; }
-
     public async Task<IndexEnd> EndAsync(CancellationToken cancellation)
     {
         var (response, height) = await AskAsync(() => store.ReadAsync(Request(EventOperation.End), cancellation), cancellation);
@@ -53,8 +51,6 @@ internal sealed class IndexReader(StoreClient store, EventIndex index, string na
         async Task<IndexEnd> CheckOnceAsync(IndexEnd current)
         {
             await store.Import.CheckAsync(hasData: current.Position > 0, cancellation);
-            if (current.Position == 0 && SharedSpace is not null)
-                await SharedSpace.CheckQueryAsync(index, name, cancellation);
             return current;
         }
     }

@@ -29,8 +29,6 @@ internal sealed class StoreClient
     {
         var setup = system.Settings.Setup.Get<HotStuffClientSetup>().GetOrElse(null!);
         (_systemName, _space, Problem) = (system.Name, settings.Space, problem);
-        Place = (settings.Space, setup is null ? settings.GenesisFile : null);
-        HasChain = setup is not null || File.Exists(settings.GenesisFile);
         _client = new(() => problem is not null
             ? throw new ConfigurationException(problem)
             : setup?.Client ?? Connect(settings.Load(), Logging.GetLogger(system, typeof(StoreClient))));
@@ -47,13 +45,8 @@ internal sealed class StoreClient
     /// <summary>Until the first request has found the default space, this is a name that is at least as long.</summary>
     public string Space => _space ?? DefaultSpace.LongestPrefix + _systemName;
 
-    /// <summary>Connections with equal places have the same data.</summary>
-    public (string? Space, string? GenesisFile) Place { get; }
-
     /// <inheritdoc cref="StoreSettings.Problem"/>
     public string? Problem { get; }
-
-    public bool HasChain { get; }
 
     public ImportGuard Import { get; }
 
