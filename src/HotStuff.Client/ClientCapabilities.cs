@@ -10,7 +10,8 @@ namespace HotStuff.Client;
 public sealed class ClientCapabilities
 {
     private static readonly ClientCapabilities Unknown = new(source: null);
-    private static readonly int DefaultMaxCommandBytes = new ProtocolLimits().MaxCommandBytes;
+    /// <summary>For a client that does not know its chain's limit. No chain has had a smaller default.</summary>
+    internal const int DefaultMaxCommandBytes = 64 * 1024;
 
     internal ClientCapabilities(IHotStuffClient? source) => Source = source;
 

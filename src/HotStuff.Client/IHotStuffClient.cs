@@ -12,7 +12,7 @@ public interface IHotStuffClient : IAsyncDisposable
     ClientStatistics Statistics { get; }
 
     /// <summary>The size limit of a command in the latest epoch that the client has entered.</summary>
-    int MaxCommandBytes => new ProtocolLimits().MaxCommandBytes;
+    int MaxCommandBytes => ClientCapabilities.DefaultMaxCommandBytes;
 
     /// <summary>A wrapper returns those of its inner client, so that typed clients and hosts behave as they do without it.</summary>
     /// <remarks>

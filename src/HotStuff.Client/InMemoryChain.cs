@@ -18,13 +18,7 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
     public IStateMachine Machine => machine;
 
     /// <summary>Those of a chain with signed commands. The authorities come from the clients' grants instead.</summary>
-    public ProtocolLimits Limits { get; set; } = limits with
-    {
-        SignedCommands = true,
-        Authorities = null,
-        // Limits that name no format have format 1.
-        TypedFormat = limits.TypedFormat > 1 ? limits.TypedFormat : ProtocolLimits.LatestTypedFormat,
-    };
+    public ProtocolLimits Limits { get; set; } = limits with { SignedCommands = true, Authorities = null };
 
     public TimeProvider Clock => clock;
 

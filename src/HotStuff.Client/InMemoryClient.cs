@@ -30,9 +30,8 @@ public sealed class InMemoryClient : IHotStuffClient
     {
         ArgumentNullException.ThrowIfNull(stateMachine);
         Explanations.RequireReplicated(stateMachine);
-        limits ??= new ProtocolLimits { MaxCommandBytes = Crypto.ChainOptions.Default.Limits.MaxCommandBytes };
-        // No block is encoded here, so a command needs no room for a signature.
-        if ((limits with { SignedCommands = false, BatchDigests = false }).Problem() is { } problem)
+        limits ??= new ProtocolLimits();
+        if (limits.Problem() is { } problem)
             throw new ArgumentException(problem, nameof(limits));
         _chain = new InMemoryChain(stateMachine, limits, clock ?? HostRuntime.Default.Time);
         _session = _chain.NextSession();

@@ -46,6 +46,10 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
         ProtocolLimits.MinHistoryQuota,
         ProtocolLimits.MaxStorageQuota).In(OptionGroup.Chain);
 
+    private readonly Option<int?> _typedFormat = NewOption.OptionalInteger(
+        "--typed-format", "Raises the format of the replicated state, for all state machines", 1, ProtocolLimits.LatestTypedFormat)
+        .In(OptionGroup.Chain);
+
     public Option<bool> Wide { get; } = NewOption.Flag(
         "--wide", "Uses limits for replicas on several continents: 16 MiB and 32,000 commands per block; other options override them")
         .In(OptionGroup.Chain);
@@ -68,14 +72,6 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
             GenesisFile.Pages),
         defaults is null ? null : CheckpointsOf(defaults));
 
-    public Option<int?> TypedFormat { get; } = WithDefault(
-        NewOption.OptionalInteger(
-            "--typed-format",
-            "The format of the replicated state, for all state machines; it can only be raised",
-            1,
-            ProtocolLimits.LatestTypedFormat),
-        defaults?.TypedFormat);
-
     public Option<string?> Machine { get; } = NewOption.OptionalText(
         "--machine",
         "Names the chain's state machine for good, so that no other program starts: kv, events, or a program's StateMachineName",
@@ -88,21 +84,24 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
 
     public IReadOnlyList<Option> All =>
     [
-        Batch, _blockBytes, CommandBytes, _window, _sessions, SnapshotBlocks, _snapshotBytes, Checkpoints, TypedFormat, Wide, Authorities,
-        Machine,
-        _storageQuota,
-        _responseQuota,
-        _historyQuota,
+        Batch, _blockBytes, CommandBytes, _window, _sessions, SnapshotBlocks, _snapshotBytes, Checkpoints, Wide, Authorities, Machine,
+        _storageQuota, _responseQuota, _historyQuota,
     ];
+
+    /// <summary>Only an epoch chooses a typed format. A new chain has the latest.</summary>
+    public IReadOnlyList<Option> OfEpoch => [.. All, _typedFormat];
 
     /// <summary>The value of <see cref="Checkpoints"/> that these limits have.</summary>
     public static string CheckpointsOf(ProtocolLimits limits) => limits.PagedCheckpoints ? GenesisFile.Pages : GenesisFile.Whole;
 
     /// <summary>The limits of the next epoch.</summary>
-    public ProtocolLimits ReadNext(ParseResult arguments, ProtocolLimits current) =>
-        arguments.GivenValue(TypedFormat) is { } lower && lower < current.TypedFormat
-            ? throw ProblemException.Usage($"the typed format is {current.TypedFormat} and cannot go back to {lower}")
-            : WithGiven(arguments, arguments.GivenValue(Wide) ? Widened(current) : current);
+    public ProtocolLimits ReadNext(ParseResult arguments, ProtocolLimits current)
+    {
+        var format = arguments.GivenValue(_typedFormat) ?? current.TypedFormat;
+        return format < current.TypedFormat
+            ? throw ProblemException.Usage($"the typed format is {current.TypedFormat} and cannot go back to {format}")
+            : WithGiven(arguments, arguments.GivenValue(Wide) ? Widened(current) : current) with { TypedFormat = format };
+    }
 
     /// <summary>The limits of a new chain. A later round of a key ceremony may repeat --wide without resetting the agreed limits.</summary>
     public ProtocolLimits ReadNew(ParseResult arguments, ProtocolLimits basis)
@@ -132,7 +131,7 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
         return quotas.Where(quota => quota.Before != quota.After)
             .SelectMany(quota => (string[])[quota.Option.Name, $"{quota.After >> 30}GiB"])
             .Prepend($"{next.TypedFormat}")
-            .Prepend(TypedFormat.Name);
+            .Prepend(_typedFormat.Name);
     }
 
     /// <summary>
@@ -175,7 +174,6 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
             SnapshotBytes = arguments.GivenValue(_snapshotBytes) ?? basis.SnapshotBytes,
             PagedCheckpoints = arguments.GivenValue(Checkpoints) is { } kind ? kind == GenesisFile.Pages : basis.PagedCheckpoints,
             StateMachine = arguments.GivenValue(Machine) ?? basis.StateMachine,
-            TypedFormat = arguments.GivenValue(TypedFormat) ?? basis.TypedFormat,
             Authorities = PublicKeys.ReadAuthorities(Authorities.Name, arguments.GivenValue(Authorities)) ?? basis.Authorities,
         };
         return HoldsCommand(limits) || arguments.IsGiven(_blockBytes)

@@ -45,8 +45,7 @@ internal sealed class NewChainOptions(ChainOptions defaults)
     public async Task<ChainOptions> ReadAsync(ParseResult arguments, string? program, CancellationToken cancellation)
     {
         var terms = Read(arguments);
-        var (name, format) = (terms.Limits.StateMachine, terms.Limits.Format);
-        var lacksVersion = !arguments.IsGiven(Version) && format.MayBeginAtLaterVersion;
+        var (name, lacksVersion) = (terms.Limits.StateMachine, !arguments.IsGiven(Version));
         if (program is null)
         {
             return name is null || MachineNames.IsBuiltIn(name) || !MachineNames.IsValid(name) || !lacksVersion
@@ -58,7 +57,7 @@ internal sealed class NewChainOptions(ChainOptions defaults)
             throw ProblemException.Usage($"{Limits.Machine.Name} cannot be combined with {Program.Name}, which has its own state machine");
         if (!File.Exists(program))
         {
-            return !lacksVersion && (name is not null || !format.MayNameStateMachine)
+            return !lacksVersion && name is not null
                 ? terms
                 : throw ProblemException.Usage($"there is no program '{program}' on this machine, so pass its StateMachineName as "
                     + $"{Limits.Machine.Name}, and its LatestVersion as {Version.Name}");
@@ -70,7 +69,7 @@ internal sealed class NewChainOptions(ChainOptions defaults)
         var version = arguments.GivenValue(Version) ?? machine.LatestVersion;
         if (version > machine.LatestVersion)
             throw ProblemException.Usage($"{Version.Name} is {version}, but the program's latest version is {machine.LatestVersion}");
-        return format.MayNameStateMachine ? terms.For(machine.Name, version) : terms with { StateMachineVersion = version };
+        return terms.For(machine.Name, version);
     }
 
     /// <summary>Options that are not given keep their value in <paramref name="basis"/>.</summary>

@@ -1,15 +1,17 @@
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// The capabilities that a chain's genesis file fixes for all epochs. Each came with a data format (docs/reference/compatibility.md), and a
-/// chain lacks it if binaries of an older format may take part in the chain. Code asks for the capability that it needs, not for the entry
-/// of the genesis file that implies it.
+/// The capabilities that a chain's genesis file fixes for all epochs. New chains have all of them, and older ones lack some
+/// (docs/reference/compatibility.md). Code asks for the capability that it needs, not for the entry of the genesis file that implies it.
 /// </summary>
 /// <param name="signedCommands">Whether the genesis file has a <c>clients</c> entry, which format 1 rejects.</param>
 /// <param name="batchDigests">Whether the genesis file has a <c>blocks</c> entry, which formats 1 and 2 reject.</param>
 /// <param name="typedFormat">The <see cref="ProtocolLimits.TypedFormat"/>. Unlike the other entries, an epoch may raise it.</param>
 internal readonly struct ChainFormat(bool signedCommands, bool batchDigests, int typedFormat = 1)
 {
+    /// <summary>Whether these are the formats of a new chain.</summary>
+    public bool IsLatest => signedCommands && batchDigests && typedFormat == ProtocolLimits.LatestTypedFormat;
+
     /// <summary>Clients sign their batches.</summary>
     public bool HasSignedCommands => signedCommands;
 

@@ -1,6 +1,7 @@
 namespace HotStuff.Consensus;
 
 /// <summary>Per-epoch limits. All replicas must agree on them, because they determine block validity and execution.</summary>
+/// <remarks>The defaults are those of a new chain.</remarks>
 public sealed record ProtocolLimits
 {
     internal const long MinStorageQuota = 64 * 1024;
@@ -11,7 +12,7 @@ public sealed record ProtocolLimits
     private const int BlockBytesCeiling = 16 * 1024 * 1024;
     private const int WidestClientWindow = 1_000_000;
 
-    /// <summary>The highest <see cref="TypedFormat"/> that this build supports. The command line creates chains with it.</summary>
+    /// <summary>The highest <see cref="TypedFormat"/> that this build supports. New chains have it.</summary>
     public static int LatestTypedFormat => 5;
 
     /// <summary>Commands per block, 1 to 1,000,000.</summary>
@@ -21,7 +22,7 @@ public sealed record ProtocolLimits
     public int MaxBlockBytes { get; init; } = 512 * 1024;
 
     /// <summary>Bytes per command, 0 or more. Must fit a block.</summary>
-    public int MaxCommandBytes { get; init; } = 64 * 1024;
+    public int MaxCommandBytes { get; init; } = 256 * 1024;
 
     /// <summary>Outstanding commands per client, 1 to 1,000,000.</summary>
     public int ClientWindow { get; init; } = 16_384;
@@ -63,13 +64,7 @@ public sealed record ProtocolLimits
     /// Whether snapshots are incremental: they hold digests of pages instead of all entries, so their cost is proportional to the changes.
     /// Only for state machines with an <c>IStateStore</c>; others ignore it.
     /// </summary>
-    public bool PagedCheckpoints { get; init; }
-
-    /// <summary>
-    /// Whether clients sign commands (<c>clients</c> in the genesis file). Otherwise, as on chains created with version 0.1.0,
-    /// replicas can impersonate them.
-    /// </summary>
-    public bool SignedCommands { get; init; }
+    public bool PagedCheckpoints { get; init; } = true;
 
     /// <summary>Authorities for signing clients; null allows everything. Epochs may change the keys, but not to or from null.</summary>
     public ClientAuthorities? Authorities { get; init; }
@@ -78,22 +73,29 @@ public sealed record ProtocolLimits
     public bool TimedBlocks => Format.HasBlockTime;
 
     /// <summary>
-    /// Whether leaders write blocks of version 3 (<c>blocks</c> in the genesis file). Their payload digest reuses the digests that clients
-    /// sign. Requires <see cref="SignedCommands"/>. False on chains created with version 0.1.x.
+    /// The format in which a typed state machine stores responses and changes (<c>typedFormat</c> in the genesis file). An epoch may raise
+    /// it. Only the test tools create chains with an older one than <see cref="LatestTypedFormat"/>.
     /// </summary>
-    public bool BatchDigests { get; init; }
-
-    /// <summary>
-    /// The format in which a typed state machine stores responses and changes, 1 to 4 (<c>typedFormat</c> in the genesis file). An epoch
-    /// may raise it. With any state machine, format 2 also keeps a leader from backdating commands.
-    /// </summary>
-    public int TypedFormat { get; init; } = 1;
+    public int TypedFormat { get; init; } = LatestTypedFormat;
 
     /// <summary>Overhead bytes per client batch.</summary>
     public int SegmentOverhead => CommandSegment.HeaderSize + (Format.HasSignedCommands ? SegmentProof.Size : 0);
 
     /// <summary>Snapshot chunk size: the block payload limit, at most 256 KiB.</summary>
     public int SnapshotChunkBytes => Math.Min(MaxBlockBytes, 256 * 1024);
+
+    /// <summary>The first chains: unsigned commands, full snapshots and typed format 1. Simulations add the formats they test.</summary>
+    internal static ProtocolLimits Oldest { get; } =
+        new() { MaxCommandBytes = 64 * 1024, PagedCheckpoints = false, SignedCommands = false, BatchDigests = false, TypedFormat = 1 };
+
+    /// <summary>Whether clients sign commands (<c>clients</c> in the genesis file). Otherwise replicas can impersonate them.</summary>
+    internal bool SignedCommands { get; init; } = true;
+
+    /// <summary>
+    /// Whether leaders write blocks of version 3 (<c>blocks</c> in the genesis file). Their payload digest reuses the digests that clients
+    /// sign. Requires <see cref="SignedCommands"/>.
+    /// </summary>
+    internal bool BatchDigests { get; init; } = true;
 
     /// <summary>
     /// Counts the salvages that have ended all sessions (<c>history</c> in an epoch file). Only sessions of the current history run

@@ -4,7 +4,7 @@ namespace HotStuff.Consensus;
 internal sealed record ReplicaOptions
 {
     /// <summary>Agreed limits.</summary>
-    public ProtocolLimits Limits { get; init; } = new();
+    public ProtocolLimits Limits { get; init; } = ProtocolLimits.Oldest;
 
     /// <summary>Pacemaker durations.</summary>
     public PacemakerSettings Pacemaker { get; init; } = new();

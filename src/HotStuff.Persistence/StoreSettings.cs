@@ -54,7 +54,7 @@ internal sealed record StoreSettings(string? Space, string? GenesisFile, string?
                 ? null
                 : ClientCredentials.Load(KeyFile ?? throw NotSet("client-key-file"), GrantFile ?? throw NotSet("grant-file")),
         };
-        return (options.Genesis.Limits.SignedCommands ? options.Problem() : "the chain must have signed commands") is { } problem
+        return (options.Genesis.Limits.TimedBlocks ? options.Problem() : "the chain must have signed commands") is { } problem
             ? throw new ConfigurationException($"{Section}: {problem}")
             : options;
     }

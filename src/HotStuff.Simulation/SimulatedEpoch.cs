@@ -10,7 +10,7 @@ namespace HotStuff.Simulation;
 /// <param name="Verifier">Shared, because verification is independent of the receiver.</param>
 internal sealed record SimulatedEpoch(Committee Committee, IProtocolRules Rules, ILeaderElection Leaders, MessageVerifier Verifier)
 {
-    internal ProtocolLimits Limits { get; init; } = new();
+    internal ProtocolLimits Limits { get; init; } = ProtocolLimits.Oldest;
 }
 
 /// <summary>The epochs that any replica has begun.</summary>

@@ -31,7 +31,9 @@ internal sealed record SimulatedKeys(Committee Committee, IReadOnlyList<IReplica
     /// <summary>Creates real keys for one of <see cref="SignatureSuites.Names"/> and one of <see cref="ProtocolRules.Names"/>.</summary>
     public static SimulatedKeys Real(int size, bool signedCommands, string signatures = "ed25519", string protocol = "chained")
     {
-        var (genesis, keys) = KeyGenerator.Generate("simulated", size, signedCommands, protocol: protocol, signatures: signatures);
+        var limits = ProtocolLimits.Oldest with { SignedCommands = signedCommands };
+        var (genesis, keys) =
+            KeyGenerator.CreateInAnyFormat("simulated", size, new() { Protocol = protocol, Signatures = signatures, Limits = limits });
 #pragma warning disable RS0030 // For simulated replicas, which ignore an epoch's certificates once they know its end.
         return new SimulatedKeys(genesis.Committee, [.. keys.Select(key => key.CreateSigner())], () => new MessageVerifier(genesis));
 #pragma warning restore RS0030

@@ -11,7 +11,8 @@ internal static class SimulatedChain
     public static void Check(ChainOptions options, int replicas, IReadOnlyList<string> authorities, IStateMachine machine)
     {
         Explanations.RequireReplicated(machine);
-        var (genesis, _) = KeyGenerator.Create("test", replicas, options with { Limits = options.Limits.WithTestOwners(authorities) });
+        var chain = options with { Limits = options.Limits.WithTestOwners(authorities) };
+        var (genesis, _) = KeyGenerator.CreateInAnyFormat("test", replicas, chain.WithQuotas());
         if (genesis.Limits.Authorities is not null && authorities.Count == 0)
             throw new ArgumentException("The test has no keys of the chain's owners. Name them in Authorities.", nameof(options));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.StateMachineVersion, machine.LatestVersion);

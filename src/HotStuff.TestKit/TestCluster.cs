@@ -36,15 +36,8 @@ public sealed record TestClusterOptions
         init => _limits = value;
     }
 
-    /// <summary>
-    /// The chain's <see cref="ProtocolLimits.TypedFormat"/>, which overrides that of the limits. Without a <see cref="Chain"/>, the
-    /// default is the latest.
-    /// </summary>
-    public int TypedFormat
-    {
-        get => _typedFormat ?? (Chain is null ? ProtocolLimits.LatestTypedFormat : Limits.TypedFormat);
-        init => _typedFormat = value;
-    }
+    /// <summary>The chain's <see cref="ProtocolLimits.TypedFormat"/>, by default that of the <see cref="Limits"/>.</summary>
+    public int TypedFormat { get => _typedFormat ?? Limits.TypedFormat; init => _typedFormat = value; }
 
     /// <summary>
     /// The names of the chain's <see cref="TestAuthorities"/>, for <see cref="TestCluster.As"/>. By default there are none, and clients
@@ -92,7 +85,7 @@ public sealed class TestCluster : IAsyncDisposable
             limits = limits.WithTestOwners([HostAuthority, .. options.Authorities]);
         // The chain has no name, because a test of an upgrade needs two classes where the service has one.
         var chain = (options.Chain ?? ChainOptions.Default) with { Limits = limits };
-        (_genesis, var keys) = KeyGenerator.Create("test", options.Replicas, chain, _ports.AddressOf);
+        (_genesis, var keys) = KeyGenerator.CreateInAnyFormat("test", options.Replicas, chain.WithQuotas(), _ports.AddressOf);
         _genesis.Save(GenesisFile);
         foreach (var (replica, key) in keys.Index())
             ReplicaKeyFile.Save(KeyFileOf(replica), key);

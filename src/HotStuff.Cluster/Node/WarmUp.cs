@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Runtime;
 using HotStuff.Client;
+using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
 using HotStuff.Storage;
@@ -74,15 +75,15 @@ internal sealed class WarmUp : IResultSink, IAsyncDisposable
         var ports = FreePorts(5 * Replicas).Chunk(5).Select(five => new ReplicaPorts(five[0], five[1], five[2], five[3], five[4])).ToList();
         // The real chain's formats, old or new, select the code that runs. Its sizes and authorities could reject these commands, and
         // incremental snapshots would open a database for each replica.
-        var limits = ChainOptions.Default.Limits with
+        var limits = new ProtocolLimits
         {
+            SignedCommands = model.Limits.SignedCommands,
             BatchDigests = model.Limits.BatchDigests,
             TypedFormat = model.Limits.TypedFormat,
             PagedCheckpoints = false,
         };
-        var (genesis, keys) = KeyGenerator.Generate(
-            "warm-up", Replicas, model.Limits.SignedCommands, index => new ReplicaAddress("127.0.0.1", ports[index]),
-            limits, model.Protocol, model.Leaders, model.Signatures);
+        var chain = new ChainOptions { Protocol = model.Protocol, Leaders = model.Leaders, Signatures = model.Signatures, Limits = limits };
+        var (genesis, keys) = KeyGenerator.CreateInAnyFormat("warm-up", Replicas, chain, i => new ReplicaAddress("127.0.0.1", ports[i]));
 
         // Starting from the defaults ensures that the real replica's paths, addresses and signer are not used.
         var defaults = NodeSettings.From(NodeConfiguration.Reference);

@@ -70,7 +70,7 @@ internal sealed record WorldPlan(
     /// <summary>The default replica options.</summary>
     public static ReplicaOptions Options { get; } = new()
     {
-        Limits = new ProtocolLimits { SignedCommands = true, MaxBlockCommands = 64 },
+        Limits = ProtocolLimits.Oldest with { SignedCommands = true, MaxBlockCommands = 64 },
         Pacemaker = Pacemaker,
         UncommittedBlocks = 64,
         MempoolCommands = 64,

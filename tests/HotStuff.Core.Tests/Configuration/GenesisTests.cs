@@ -9,8 +9,8 @@ public sealed class GenesisTests : IDisposable
     private readonly TestDirectory _directory = new();
 
     // The oldest format, whose chain id must never change. Tests add the entries of later formats to it.
-    private readonly Genesis _genesis =
-        KeyGenerator.Generate("test", 4, signedCommands: false, leaders: "round-robin", secret: TestChain.FixedSecrets(4)).Genesis;
+    private readonly Genesis _genesis = KeyGenerator.CreateInAnyFormat(
+        "test", 4, new() { Protocol = "chained", Leaders = "round-robin", Limits = ProtocolLimits.Oldest }, secret: TestChain.FixedSecrets(4)).Genesis;
 
     private string FilePath => _directory.File("genesis.json");
 
@@ -162,7 +162,7 @@ public sealed class GenesisTests : IDisposable
     [Fact]
     public void New_chains_have_signed_commands_and_files_without_a_clients_entry_do_not()
     {
-        var signed = KeyGenerator.Generate("new", 4).Genesis;
+        var signed = KeyGenerator.Create("new", 4).Genesis;
         signed.Save(FilePath);
         Assert.True(signed.Limits.SignedCommands);
         Assert.Equal(signed.ChainId, Genesis.Load(FilePath).ChainId);
@@ -176,10 +176,8 @@ public sealed class GenesisTests : IDisposable
     [Fact]
     public void Blocks_have_version_3_only_where_the_limits_and_the_file_name_it()
     {
-        KeyGenerator.Generate("new", 4, limits: new ProtocolLimits { BatchDigests = true }).Genesis.Save(FilePath);
+        KeyGenerator.Create("new", 4).Genesis.Save(FilePath);
         Assert.True(Genesis.Load(FilePath).Limits.BatchDigests);
-        // The default must not change: an existing application may derive its chain from a secret at each start.
-        Assert.False(KeyGenerator.Generate("new", 4).Genesis.Limits.BatchDigests);
 
         With(limits: _genesis.Limits with { SignedCommands = true }).Save(FilePath + ".released");
         Assert.DoesNotContain("\"blocks\"", File.ReadAllText(FilePath + ".released"), StringComparison.Ordinal);

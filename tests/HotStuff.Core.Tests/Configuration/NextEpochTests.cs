@@ -180,7 +180,7 @@ public sealed class NextEpochTests
 
     [Fact]
     public void A_draft_with_new_limits_keeps_the_version_of_the_blocks() => Assert.True(
-        NextEpoch.Draft(Current, limits: new ProtocolLimits { SignedCommands = true }).Configuration.Limits.BatchDigests);
+        NextEpoch.Draft(Current, limits: new ProtocolLimits { BatchDigests = false }).Configuration.Limits.BatchDigests);
 
     [Fact]
     public void Limits_may_change_as_long_as_a_later_change_fits_a_block()

@@ -12,7 +12,7 @@ internal sealed class Formats(ProtocolLimits limits)
     public static Formats Default { get; } = new(ChainOptions.Default.Limits);
 
     /// <summary>The oldest formats: unsigned commands and block version 1.</summary>
-    public static Formats Unsigned { get; } = new(new ProtocolLimits());
+    public static Formats Unsigned { get; } = new(ProtocolLimits.Oldest);
 
     public ProtocolLimits Limits => limits;
 

@@ -75,8 +75,9 @@ public sealed class ClientCommandTests : IDisposable
     public void Unsigned_chains_do_not_check_client_signatures()
     {
         var unsigned = CommandSegment.Create(new ClientId(1), 1, ["pay alice"u8.ToArray()]);
+        var (oldChain, _) = KeyGenerator.CreateInAnyFormat("unsigned", 4, new() { Limits = ProtocolLimits.Oldest });
 
-        Assert.Null(new MessageVerifier(KeyGenerator.Generate("unsigned", 4, signedCommands: false).Genesis).Verify(unsigned.Unchecked()).Reason);
+        Assert.Null(new MessageVerifier(oldChain).Verify(unsigned.Unchecked()).Reason);
         Assert.Equal(Consensus.Refusal.UnsignedCommands, Refusal(unsigned));
     }
 

@@ -33,7 +33,7 @@ public abstract class ConnectTests(bool isSigned)
     public async Task Connecting_to_the_wrong_chain_gives_a_one_line_error()
     {
         await using var cluster = await StartAsync("one");
-        var (other, _) = KeyGenerator.Generate("other", 4, isSigned, i => cluster.Genesis.Validators[i].Address, cluster.Genesis.Limits);
+        var (other, _) = KeyGenerator.CreateInAnyFormat("other", 4, new() { Limits = cluster.Genesis.Limits }, i => cluster.Genesis.Validators[i].Address);
 
         var failure = await Assert.ThrowsAsync<HotStuffClientException>(
             () => HotStuffClient.ConnectAsync(new ClientOptions { Genesis = other }).Soon());

@@ -42,17 +42,16 @@ public sealed class InMemoryClientTests
     }
 
     [Theory]
-    [InlineData(1, 5)]
-    [InlineData(2, 2)]
-    [InlineData(3, 3)]
-    public async Task Commands_run_in_the_typed_format_of_the_limits_unless_that_is_the_default(int given, int used)
+    [InlineData(1)]
+    [InlineData(3)]
+    public async Task Commands_run_in_the_typed_format_of_the_limits(int format)
     {
         var told = new List<CommandContext>();
-        await using var client = new InMemoryClient(new Machine((_, _) => { }, told.Add), new() { TypedFormat = given });
+        await using var client = new InMemoryClient(new Machine((_, _) => { }, told.Add), new() { TypedFormat = format });
 
         await client.SubmitAsync(new byte[1]);
 
-        Assert.Equal((used, used), (client.TypedFormat, Assert.Single(told).TypedFormat));
+        Assert.Equal((format, format), (client.TypedFormat, Assert.Single(told).TypedFormat));
     }
 
     [Fact]

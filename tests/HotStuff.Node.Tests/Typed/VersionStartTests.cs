@@ -290,7 +290,7 @@ public sealed class VersionStartTests
     }
 
     private static EpochConfiguration FirstEpoch(int format) => EpochConfiguration.Of(
-        KeyGenerator.Create("club", 1, new() { Limits = ChainOptions.Default.Limits with { TypedFormat = format } }).Genesis);
+        KeyGenerator.CreateInAnyFormat("club", 1, new() { Limits = new() { TypedFormat = format } }).Genesis);
 
     private static ClubChain Upgrading(IStateMachine club, int rows, int format = 3)
     {

@@ -75,7 +75,6 @@ public sealed class DefaultChainTests : IDisposable
     [InlineData(64L << 30)]
     [InlineData(1L << 30, "--response-quota", "1GiB")]
     [InlineData(null, "--response-quota", "none")]
-    [InlineData(null, "--typed-format", "2")]
     public async Task A_provisioned_program_gets_a_response_quota(long? quota, params string[] options)
     {
         await RunAsync(["provision", "--hosts", "a", "--program", "/opt/shop/Shop", "--out", _directory.File("out"), .. Named(options)]);
@@ -100,7 +99,6 @@ public sealed class DefaultChainTests : IDisposable
     [InlineData(2L << 30, 8L << 30)]
     [InlineData(3L << 30, 1L << 30, "--storage-quota", "3GiB", "--history-quota", "1GiB")]
     [InlineData(null, null, "--storage-quota", "none", "--history-quota", "none")]
-    [InlineData(2L << 30, null, "--typed-format", "3")]
     public async Task A_chain_of_several_owners_gets_quotas_for_storage_and_history(long? storage, long? history, params string[] options)
     {
         await RunAsync("member", "create", "alpha", "--host", "a", "--authority", "--out", _directory.File("a"));
@@ -170,28 +168,32 @@ public sealed class DefaultChainTests : IDisposable
     }
 
     [Fact]
-    public void The_released_generator_keeps_its_older_chain() => Assert.Equal(
-        Expected with { Protocol = "chained", Limits = new ProtocolLimits { SignedCommands = true } },
-        TermsOf(KeyGenerator.Generate("test", 4).Genesis));
-
-    [Fact]
     public void The_leader_election_follows_the_protocol() =>
         Assert.Equal("round-robin", KeyGenerator.Create("test", 4, ChainOptions.Default with { Protocol = "fast" }).Genesis.Leaders);
 
     [Fact]
-    public void Limits_that_would_select_unsigned_commands_are_rejected()
-    {
-        var options = new ChainOptions { Limits = new ProtocolLimits { SnapshotBlocks = 50 } };
+    public void New_limits_are_those_of_the_default_chain() => Assert.Equal(Expected.Limits with { ResponseQuota = null }, new ProtocolLimits());
 
-        var problem = Assert.Throws<ConfigurationProblemException>(() => KeyGenerator.Create("test", 4, options));
+    [Fact]
+    public void The_library_creates_no_chain_in_an_old_format() => Assert.All<ProtocolLimits>(
+        [ProtocolLimits.Oldest, new() { BatchDigests = false }, new() { TypedFormat = 4 }],
+        limits => Assert.Contains(
+            "old format",
+            Assert.Throws<ConfigurationProblemException>(() => KeyGenerator.Create("test", 4, new() { Limits = limits })).Message,
+            StringComparison.Ordinal));
 
-        Assert.Contains("ChainOptions.Default.Limits with", problem.Message, StringComparison.Ordinal);
-    }
+    [Theory]
+    [InlineData("keygen")]
+    [InlineData("provision", "--hosts", "a")]
+    [InlineData("member", "assemble", "--chain", "test")]
+    public async Task No_command_creates_a_chain_in_an_old_typed_format(params string[] command) => Assert.Contains(
+        "--typed-format",
+        (await InProcess.RunAsync([.. command, "--typed-format", "4", "--out", _directory.File("out")])).FailedWith(2),
+        StringComparison.Ordinal);
 
     private static async Task RunAsync(params string[] arguments) => (await InProcess.RunAsync(arguments)).Succeeded();
 
-    private static string[] Named(string[] options) =>
-        options is ["--typed-format", "2"] ? options : [.. options, "--machine=shop", "--state-machine-version=1"];
+    private static string[] Named(string[] options) => [.. options, "--machine=shop", "--state-machine-version=1"];
 
     private static ChainOptions TermsOf(Genesis genesis) => new()
     {

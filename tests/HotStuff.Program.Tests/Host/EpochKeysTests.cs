@@ -49,7 +49,7 @@ public sealed class EpochKeysTests : IAsyncLifetime
         Fails("--key is missing; --epoch needs the key file of a replica that stays, or --replica with", await KeygenAsync(1));
         Fails($"--replica is '2'; allowed with {Key(1)} is 1, or no --replica", await RunAsync(1, "--replica", "2"));
         Fails($"--hosts cannot be combined with --epoch: {Plan(1)} already defines the epoch", await RunAsync(1, "--hosts", "a"));
-        Fails("--typed-format cannot be combined with --epoch", await RunAsync(1, "--typed-format", "3"));
+        Fails("--batch cannot be combined with --epoch", await RunAsync(1, "--batch", "3"));
         Fails("r3 is not a validator of epoch 1; allowed: r0, r1, r2, r4", await KeygenAsync(1, "--replica", "3"));
         Fails("the share keys have not been generated yet", await ApproveAsync(1, Key(1)));
         File.Copy(Key(1), $"{Key(1)}.next");

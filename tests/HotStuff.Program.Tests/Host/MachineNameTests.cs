@@ -57,11 +57,13 @@ public sealed class MachineNameTests : IDisposable
         Assert.Contains($"the chain's state machine is '{machine}'", result.FailedWith(2), StringComparison.Ordinal);
     }
 
-    [Theory]
-    [InlineData("--machine Shop", "lower-case letters")]
-    [InlineData("--machine shop --typed-format 2", "add --typed-format 5")]
-    public async Task A_name_that_some_replica_could_not_read_is_rejected(string options, string problem) =>
-        Assert.Contains(problem, (await InProcess.RunAsync(Words($"keygen --out @ {options}"))).FailedWith(2), StringComparison.Ordinal);
+    [Fact]
+    public async Task A_name_that_some_replica_could_not_read_is_rejected() => Assert.Contains(
+        "lower-case letters", (await InProcess.RunAsync(Words("keygen --out @ --machine Shop"))).FailedWith(2), StringComparison.Ordinal);
+
+    [Fact]
+    public void A_chain_before_typed_format_3_cannot_name_its_state_machine() => Assert.Contains(
+        "add --typed-format 5", new Consensus.ProtocolLimits { StateMachine = "shop", TypedFormat = 2 }.Problem(), StringComparison.Ordinal);
 
     [Theory]
     [InlineData(typeof(Shop), "shop")]

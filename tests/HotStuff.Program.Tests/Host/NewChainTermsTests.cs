@@ -81,7 +81,6 @@ public sealed class NewChainTermsTests : IDisposable
     }
 
     [Theory]
-    [InlineData("needs typed format 4", "keygen", "--state-machine-version=2", "--typed-format=3")]
     [InlineData("built-in state machine", "keygen", "--state-machine-version=2", "--machine=kv")]
     [InlineData("a name is Alpha", "keygen", "--owner", $"Alpha={Key}")]
     [InlineData("is listed twice", "keygen", "--owner", $"alpha={Key}", "--owner", $"beta={Key}")]

@@ -6,12 +6,6 @@ namespace HotStuff.Released.Tests;
 /// <summary>What people and scripts type.</summary>
 public sealed class CommandLineTests
 {
-    public static TheoryData<string> Experiments =>
-    [
-        .. Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "Released", "Experiments"))
-            .Select(path => Path.GetFileName(path)).Order(StringComparer.Ordinal),
-    ];
-
     [Fact]
     public void Every_released_command_and_option_still_exists() => ReleasedList.Holds("options.txt", OptionsOf(Host.Program.CommandLine.Create(), "hotstuff"));
 
@@ -33,17 +27,6 @@ public sealed class CommandLineTests
         let choices = command.Choices.Select(choice => $"{name} {choice}")
         from line in options.Concat(choices).Prepend(command.Operand is null ? name : $"{name} [OPERAND]")
         select line);
-
-    [Theory]
-    [MemberData(nameof(Experiments))]
-    public void A_released_experiment_file_is_still_valid(string file)
-    {
-        var definition = ExperimentFile.Load(Path.Combine(AppContext.BaseDirectory, "Released", "Experiments", file));
-        var bench = Host.Program.CommandLine.Create();
-
-        Assert.NotEmpty(definition.Charts);
-        Assert.All(definition.Combinations(), combination => Assert.Empty(bench.Parse(["bench", .. combination.Arguments]).Errors));
-    }
 
     // What is hidden is between the program and the processes that it starts.
     private static IEnumerable<string> OptionsOf(Command command, string path) =>

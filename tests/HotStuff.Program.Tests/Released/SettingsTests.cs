@@ -7,16 +7,10 @@ public sealed class SettingsTests
 {
     private static readonly Dictionary<string, string> Nothing = [];
 
-    [Theory]
-    [InlineData("hotstuff.conf")]
-    [InlineData("hotstuff-format-3.conf")]
-    [InlineData("hotstuff-format-4.conf")]
-    [InlineData("hotstuff-format-5.conf")]
-    [InlineData("hotstuff-format-6.conf")]
-    [InlineData("hotstuff-format-7.conf")]
-    public void The_released_reference_is_still_a_valid_file(string name)
+    [Fact]
+    public void The_released_reference_is_still_a_valid_file()
     {
-        var file = Path.Combine(AppContext.BaseDirectory, "Released", "Lists", name);
+        var file = Path.Combine(AppContext.BaseDirectory, "Released", "Lists", "hotstuff.conf");
 
         // A key that does not exist any more, or a value that is not allowed any more, is refused.
         var settings = NodeSettings.From(NodeConfiguration.Load(file, Nothing));

@@ -7,12 +7,12 @@ public sealed class TestConventionTests
 {
     private static readonly string[] UsersOfOldFormats =
     [
-        // Released functions, which keep their results.
-        "SimulatedKeys.cs", "TestCluster.cs",
+        // Test tools and simulators.
+        "Operator.cs", "SimulatedChain.cs", "SimulatedKeys.cs", "TestCluster.cs",
         // This copies the formats of a real chain.
         "WarmUp.cs",
         // Tests of old formats.
-        "ClientCommandTests.cs", "ConnectTests.cs", "DefaultChainTests.cs", "FakeCluster.cs", "GenesisTests.cs",
+        "ClientCommandTests.cs", "ConnectTests.cs", "FakeCluster.cs", "GenesisTests.cs", "PrintedStepTests.cs", "VersionStartTests.cs",
     ];
 
     private static readonly (string Name, string Text)[] Sources =
@@ -25,7 +25,7 @@ public sealed class TestConventionTests
 
     [Fact]
     public void Only_code_for_old_formats_generates_an_old_chain() =>
-        Assert.Empty(FilesWith(@"KeyGenerator\.Generate\(").Except(UsersOfOldFormats, StringComparer.Ordinal));
+        Assert.Empty(FilesWith(@"KeyGenerator\.CreateInAnyFormat\(").Except(UsersOfOldFormats, StringComparer.Ordinal));
 
     [Fact]
     public void No_test_returns_early_instead_of_skipping() => Assert.DoesNotContain(

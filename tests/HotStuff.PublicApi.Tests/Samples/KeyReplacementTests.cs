@@ -23,7 +23,8 @@ public sealed class KeyReplacementTests : IDisposable
     {
         var (beta, replacement) = (await CreateKeyAsync("beta.key"), await CreateKeyAsync("new.key"));
         await RunAsync("member", "create", "alpha", "--host", "127.0.0.1", "--authority", "--base-port", $"{FreePorts.BasePort(2)}");
-        await RunAsync("member", "assemble", "alpha.member.json", "--chain", "test", "--typed-format", "2", "--authorities", beta);
+        await RunAsync("member", "assemble", "alpha.member.json", "--chain", "test", "--machine", "kv", "--authorities", beta);
+        TurnIntoTypedFormat2(_directory.File("genesis.json"));
         await RunAsync("member", "check", "genesis.json");
         var alpha = await GrantAsync("authority");
         await GrantAsync("beta");
@@ -61,6 +62,18 @@ public sealed class KeyReplacementTests : IDisposable
 
     private Task<string> CreateKeyAsync(string file) => GrantCommands.CreateKeyAsync(_directory.File(file));
 
+    // No command founds such a chain, which has no name, quotas or list of owners.
+    private static void TurnIntoTypedFormat2(string file)
+    {
+        var genesis = JsonNode.Parse(File.ReadAllText(file))!.AsObject();
+        genesis["typedFormat"] = 2;
+        genesis.Remove("stateMachine");
+        genesis.Remove("owners");
+        genesis["limits"]!.AsObject().Remove("storageQuota");
+        genesis["limits"]!.AsObject().Remove("historyQuota");
+        File.WriteAllText(file, genesis.ToJsonString());
+    }
+
     /// <summary>Writes an authority's grant for a new client, and returns the authority's key.</summary>
     private async Task<string> GrantAsync(string authority) => await GrantCommands.GrantAsync(
         await CreateKeyAsync($"{authority}-client.key"),
@@ -78,7 +91,7 @@ public sealed class KeyReplacementTests : IDisposable
     private SampleProcess Start(string data) => new(
         "dotnet", _directory.Path, Service, "--urls", "http://127.0.0.1:0", "--HotStuff:KeyFile=replica-0.key", "--HotStuff:Ops:Enabled=false",
         $"--HotStuff:DataDirectory={data}", $"--HotStuff:ArchiveDirectory={data}-archive",
-        "--HotStuffClient:ClientKeyFile=beta.key", "--HotStuffClient:GrantFile=beta.grant");
+        "--HotStuffClient:ClientKeyFile=beta-client.key", "--HotStuffClient:GrantFile=beta.grant");
 
     private async Task BeginAsync(string file, params string[] options)
     {

@@ -66,7 +66,7 @@ internal sealed class EpochDraftCommand : HostCommand
         Add([_replace, _add, _remove, _rotate, _moves.Option, .. _owners.All, _asObservers, _promote, _hosts, _basePort]);
         Add(_moves.Open, _out, _hsm.Option, _hsm.Adopted);
         Add([.. _identities.Changes, _identities.VouchFor]);
-        Add(OptionGroup.Chain, [_protocol, _leaders, _version, .. _limits.All]);
+        Add(OptionGroup.Chain, [_protocol, _leaders, _version, .. _limits.OfEpoch]);
         Add(OptionGroup.Ceremony, _distributed, _refresh);
     }
 
@@ -190,7 +190,7 @@ internal sealed class EpochDraftCommand : HostCommand
     {
         Option[] members = [_replace, _add, _remove, _rotate, _promote, .. _owners.All];
         Option[] changes =
-            [.. members, .. _identities.Changes, _moves.Option, _protocol, _leaders, _version, _distributed, _refresh, .. _limits.All];
+            [.. members, .. _identities.Changes, _moves.Option, _protocol, _leaders, _version, _distributed, _refresh, .. _limits.OfEpoch];
         if (!changes.Any(arguments.IsGiven))
             throw ProblemException.Usage($"no change was specified; use one of {string.Join(", ", changes.Select(option => option.Name))}");
         if (arguments.GetValue(_refresh) && members.FirstOrDefault(arguments.IsGiven) is { } other)

@@ -46,7 +46,7 @@ internal sealed class ChainOffer
     {
         Member[] founders = [.. members.OrderBy(member => member.Name, StringComparer.Ordinal)];
         var validators = founders.Select((member, i) => member.As(new ReplicaId(i)));
-        limits = limits with { Owners = OwnersOf(founders, limits) };
+        limits = limits with { Owners = OwnersOf(founders) };
         var terms = new EpochTerms(chain, protocol, leaders, founders[0].Signatures, limits, [.. validators], []);
         return Of(source, terms with { StateMachineVersion = version }, founders);
     }
@@ -93,9 +93,8 @@ internal sealed class ChainOffer
     private static bool LacksShareKeys(EpochTerms terms) =>
         terms.Signatures == CeremonyTerms.Signatures && terms.Validators.All(validator => validator.ShareKey.Length == 0);
 
-    // A chain with an older typed format is meant for older binaries, which reject the list.
-    private static OwnerList OwnersOf(IEnumerable<Member> founders, ProtocolLimits limits) =>
-        limits.TypedFormat < 3 ? OwnerList.Empty : new OwnerList(UnverifiedMember.AsFounders(founders.Select(UnverifiedMember.Of)));
+    private static OwnerList OwnersOf(IEnumerable<Member> founders) =>
+        new(UnverifiedMember.AsFounders(founders.Select(UnverifiedMember.Of)));
 
     private static void CheckFounders(string source, EpochTerms terms, IReadOnlyList<Member> founders)
     {
@@ -111,7 +110,8 @@ internal sealed class ChainOffer
             member.RequireReachableFrom(terms.Validators);
         }
 
-        if (!terms.Limits.Owners.Equals(OwnersOf(founders, terms.Limits)))
+        // A chain that was founded before typed format 3 has no list.
+        if (!terms.Limits.Owners.Equals(terms.Limits.TypedFormat < 3 ? OwnerList.Empty : OwnersOf(founders)))
             throw new ConfigurationProblemException($"{source}: the list of owners does not match the member files");
 
         // No epoch could repair these two.

@@ -47,7 +47,7 @@ internal sealed class MemberAssembleCommand : HostCommand
         }
 
         var terms = await _terms.ReadAsync(arguments, arguments.GetValue(_terms.Program), cancellationToken);
-        if (terms.Limits is { StateMachine: null, Format.MayNameStateMachine: true })
+        if (terms.Limits.StateMachine is null)
             throw ProblemException.Usage("--program is missing; pass the path of your service's program, or --machine with kv or events");
         var limits = _terms.Limits.WithQuotas(arguments, WithAuthorities(arguments, terms.Limits, members));
         var offer = ChainOffer.Assemble(

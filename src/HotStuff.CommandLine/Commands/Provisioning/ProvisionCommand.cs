@@ -167,8 +167,6 @@ internal sealed class ProvisionCommand : HostCommand
         if (!arguments.IsGiven(_program))
             limits = limits with { StateMachine = limits.StateMachine ?? BuiltInMachines.KeyValue };
         // In an older format, only the nodes' settings name a built-in machine.
-        if (!limits.Format.MayNameStateMachine && MachineNames.IsBuiltIn(limits.StateMachine))
-            limits = limits with { StateMachine = null };
         if (terms.StateMachineVersion > 1 && !arguments.IsGiven(_program))
             throw ProblemException.Usage($"{_terms.Version.Name} needs {_program.Name}; the built-in state machines have only version 1");
         if (authority is null && (arguments.IsGiven(_ownerName) || arguments.IsGiven(_terms.Owners)))

@@ -93,7 +93,7 @@ internal static class EpochRules
     public static bool TakesRoomOfSalvage(EpochTerms current, EpochTerms next) =>
         NoRoomLater(current, next, 3L * (SalvageBytes + (next.Validators.Length * SalvageBytesPerValidator))) is not null;
 
-    /// <summary>Whether every salvage must name its history. Otherwise binaries up to 0.4.0 may draft or follow one.</summary>
+    /// <summary>Whether every salvage must name its history. Stored salvages of older chains may name none.</summary>
     public static bool NamesHistories(ProtocolLimits current) => current.TypedFormat >= 4 || current.HistoryId != default;
 
     private static string? WhyOtherHistory(ProtocolLimits current, ProtocolLimits next, Salvage? salvage)

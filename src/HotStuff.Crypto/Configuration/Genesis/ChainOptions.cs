@@ -20,19 +20,9 @@ public sealed record ChainOptions
     /// <summary>The signature scheme, one of <see cref="SignatureSuites.Names"/>.</summary>
     public string Signatures { get; init; } = "ed25519";
 
-    /// <summary>
-    /// The limits and formats. To change a limit, write <c>ChainOptions.Default.Limits with { SnapshotBlocks = 100 }</c>, because
-    /// <c>new ProtocolLimits()</c> selects the oldest formats.
-    /// </summary>
+    /// <summary>The limits. To change one, write <c>new ProtocolLimits { SnapshotBlocks = 100 }</c>.</summary>
     /// <remarks>The chain gets its default quotas in place of those that are null. For no limit, set a quota that nobody reaches.</remarks>
-    public ProtocolLimits Limits { get; init; } = new()
-    {
-        MaxCommandBytes = 256 * 1024,
-        SignedCommands = true,
-        BatchDigests = true,
-        PagedCheckpoints = true,
-        TypedFormat = ProtocolLimits.LatestTypedFormat,
-    };
+    public ProtocolLimits Limits { get; init; } = new();
 
     /// <summary>
     /// The named owners; by default none. Each id is the public key of an authority, which the chain gets in addition to those in
@@ -47,10 +37,7 @@ public sealed record ChainOptions
     /// </summary>
     public bool IsOpen { get; init; }
 
-    /// <summary>
-    /// The version of the rules with which the chain begins, by default 1. <see cref="For"/> sets it. A later version than 1 requires
-    /// typed format 4.
-    /// </summary>
+    /// <summary>The version of the rules with which the chain begins, by default 1. <see cref="For"/> sets it.</summary>
     public int StateMachineVersion { get => _version ?? 1; init => _version = value; }
 
     /// <summary>Whether <see cref="StateMachineVersion"/> was set.</summary>
@@ -71,6 +58,10 @@ public sealed record ChainOptions
     internal string? UnintendedOpenHost(int replicas, Func<int, ReplicaAddress> address) =>
         IsOpen || LimitsWithOwners().Authorities is not null ? null
         : Enumerable.Range(0, replicas).Select(i => address(i).Host).FirstOrDefault(host => !HostNames.IsLoopback(host));
+
+    /// <summary>These options with the default quotas, which depend on the number of owners.</summary>
+    internal ChainOptions WithQuotas() =>
+        HasExactQuotas ? this : this with { Limits = LimitsWithOwners().WithDefaultQuotas(), Owners = [] };
 
     /// <summary>The <see cref="Limits"/> with the <see cref="Owners"/>.</summary>
     internal ProtocolLimits LimitsWithOwners() => OwnersFormat.AddTo(

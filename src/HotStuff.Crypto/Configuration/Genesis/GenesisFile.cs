@@ -158,8 +158,8 @@ internal static class GenesisFile
     }
 
     /// <summary>
-    /// Adds <c>blocks</c>, <c>checkpoints</c>, <c>typedFormat</c> and <c>clients</c> only if the chain uses them, because binaries reject
-    /// unknown keys. docs/reference/compatibility.md says which data format knows which key.
+    /// Adds <c>blocks</c>, <c>checkpoints</c>, <c>typedFormat</c> and <c>clients</c> only if the chain uses them, because the digests
+    /// of an older chain's epochs must not change.
     /// </summary>
     internal static void AddChoices(JsonObject json, ProtocolLimits limits)
     {
@@ -182,11 +182,11 @@ internal static class GenesisFile
     private static ProtocolLimits WithClients(ProtocolLimits limits, JsonFields fields)
     {
         if (fields.HasObject("clients"))
-            return limits with { SignedCommands = true, Authorities = DecodeAuthorities(fields.Object("clients")) };
+            return limits with { Authorities = DecodeAuthorities(fields.Object("clients")) };
         return fields.OptionalText("clients") switch
         {
-            null => limits,
-            OpenToClients => limits with { SignedCommands = true },
+            null => limits with { SignedCommands = false },
+            OpenToClients => limits,
             { } other => throw fields.Problem(
                 "clients",
                 $"\"{GivenText.Shown(other)}\"",

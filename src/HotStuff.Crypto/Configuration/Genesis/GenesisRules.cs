@@ -107,10 +107,7 @@ internal static class GenesisRules
         if (version > 1 && MachineNames.IsBuiltIn(limits.StateMachine))
             throw ConfigurationProblemException.Of(source, "stateMachineVersion", $"{version}", "1 with a built-in state machine");
         if (version > 1 && !limits.Format.MayBeginAtLaterVersion)
-        {
-            throw new ConfigurationProblemException(
-                $"{source}: stateMachineVersion {version} needs typed format 4 or later: add --typed-format 5");
-        }
+            throw new ConfigurationProblemException($"{source}: stateMachineVersion {version} needs typed format 4 or later");
     }
 
     public static void CheckOwnersReplicas(string source, ProtocolLimits limits, int nextReplica)

@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
@@ -13,7 +12,7 @@ public static class KeyGenerator
     /// <param name="address">Address of replica i; null means <see cref="PortPlan.Default"/> on this machine.</param>
     /// <param name="secret">Source of random bytes, for reproducible tests; null means the system's.</param>
     /// <exception cref="ConfigurationProblemException">
-    /// The configuration is invalid, its commands are unsigned, or a chain for other machines has neither authorities nor
+    /// The configuration is invalid, its limits have an old format, or a chain for other machines has neither authorities nor
     /// <see cref="ChainOptions.IsOpen"/>.
     /// </exception>
     public static (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Create(
@@ -24,75 +23,24 @@ public static class KeyGenerator
         Func<int, byte[]>? secret = null)
     {
         options ??= ChainOptions.Default;
-        if (!options.Limits.SignedCommands)
+        if (!options.Limits.Format.IsLatest)
         {
             throw new ConfigurationProblemException(
-                "the limits have unsigned commands, which any replica could forge; "
-                + "write ChainOptions.Default.Limits with { ... } instead of new ProtocolLimits { ... }");
+                "the limits have an old format, which only the test tools accept; start from new ProtocolLimits(), without TypedFormat");
         }
 
         if (options.IsOpen && options.LimitsWithOwners().Authorities is not null)
             throw new ConfigurationProblemException("IsOpen creates a chain without authorities, but Owners or Limits has one");
-        if (!options.HasExactQuotas)
-            options = options with { Limits = options.LimitsWithOwners().WithDefaultQuotas(), Owners = [] };
-        var (genesis, keys) = CreateInAnyFormat(chain, replicas, options, address, secret);
+        var (genesis, keys) = CreateInAnyFormat(chain, replicas, options.WithQuotas(), address, secret);
         return options.UnintendedOpenHost(replicas, i => genesis.Validators[i].Address) is { } host
             ? throw new ConfigurationProblemException(
                 $"a chain with a replica on {host} needs authorities: set ChainOptions.Owners, or IsOpen to give every client all rights")
             : (genesis, keys);
     }
 
-    /// <summary>
-    /// Generates a chain with signed commands, by default in older formats: block version 2, full snapshots and typed format 1.
-    /// Use <see cref="Create"/> for new chains.
-    /// </summary>
-    /// <param name="chain">The chain's name.</param>
-    /// <param name="replicas">The number of validators, 1 to <see cref="Committee.MaxSize"/>.</param>
-    /// <param name="address">Address of replica i; null means <see cref="PortPlan.Default"/> on this machine.</param>
-    /// <param name="limits">The protocol limits; null means the defaults.</param>
-    /// <param name="protocol">One of <see cref="ProtocolRules.Names"/>.</param>
-    /// <param name="leaders">One of <see cref="LeaderElections.Names"/>; <see cref="LeaderElections.DefaultOf"/> when null.</param>
-    /// <param name="signatures">One of <see cref="SignatureSuites.Names"/>.</param>
-    /// <param name="secret">Source of random bytes, for reproducible tests; null means the system's.</param>
-    /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Generate(
-        string chain,
-        int replicas,
-        Func<int, ReplicaAddress>? address = null,
-        ProtocolLimits? limits = null,
-        string protocol = "chained",
-        string? leaders = null,
-        string signatures = "ed25519",
-        Func<int, byte[]>? secret = null) =>
-        Generate(chain, replicas, signedCommands: true, address, limits, protocol, leaders, signatures, secret);
-
-    /// <summary>
-    /// Like the other overload, but <paramref name="signedCommands"/> decides whether clients sign, overriding <paramref name="limits"/>.
-    /// Without signatures, any replica can forge client commands.
-    /// </summary>
-    /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
-    [EditorBrowsable(EditorBrowsableState.Never)]
-    public static (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Generate(
-        string chain,
-        int replicas,
-        bool signedCommands,
-        Func<int, ReplicaAddress>? address = null,
-        ProtocolLimits? limits = null,
-        string protocol = "chained",
-        string? leaders = null,
-        string signatures = "ed25519",
-        Func<int, byte[]>? secret = null)
-    {
-        limits ??= new ProtocolLimits();
-        limits = limits with { SignedCommands = signedCommands, BatchDigests = signedCommands && limits.BatchDigests };
-        var options = new ChainOptions { Protocol = protocol, Leaders = leaders, Signatures = signatures, Limits = limits };
-        return CreateInAnyFormat(chain, replicas, options, address, secret);
-    }
-
-    /// <summary>Like <see cref="Create"/>, but adds no quotas, and also allows unsigned commands.</summary>
+    /// <summary>Like <see cref="Create"/>, but adds no quotas and allows old formats. For test tools, simulators and the warm-up.</summary>
     internal static (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) CreateInAnyFormat(
-        string chain, int replicas, ChainOptions options, Func<int, ReplicaAddress>? address, Func<int, byte[]>? secret)
+        string chain, int replicas, ChainOptions options, Func<int, ReplicaAddress>? address = null, Func<int, byte[]>? secret = null)
     {
         if (replicas is < 1 or > Committee.MaxSize)
             throw new ConfigurationProblemException($"the number of replicas is {replicas}; allowed: 1 to {Committee.MaxSize}");

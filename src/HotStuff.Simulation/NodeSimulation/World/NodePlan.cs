@@ -132,7 +132,7 @@ internal sealed record NodePlan
         var healed = TimeSpan.FromSeconds(dice.Chance(100) ? dice.Between(15, 45) : dice.Between(2, 6));
         var isPlain = !isTyped && dice.Chance(200);
         var faults = DrawFaults(dice, [.. NodeFaults.Names.Where(spec.Faults.Contains)], healed);
-        var limits = new ProtocolLimits
+        var limits = ProtocolLimits.Oldest with
         {
             SignedCommands = isSigned,
             BatchDigests = isSigned && dice.Chance(850),

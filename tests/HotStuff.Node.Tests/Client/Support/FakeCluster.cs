@@ -27,7 +27,7 @@ internal sealed class FakeCluster : IAsyncDisposable
         int size = 4)
     {
         var (genesis, keys) = isSigned
-            ? KeyGenerator.Create(chain, size, new() { Limits = limits ?? ChainOptions.Default.Limits })
+            ? KeyGenerator.CreateInAnyFormat(chain, size, new ChainOptions { Limits = limits ?? new() }.WithQuotas())
             : UnsignedChain.Generate(chain, size, limits);
         var cluster = new FakeCluster(genesis);
         foreach (var key in keys)
@@ -143,6 +143,9 @@ internal sealed class FakeCluster : IAsyncDisposable
 internal static class UnsignedChain
 {
     public static (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Generate(
-        string chain, int size, ProtocolLimits? limits, Func<int, ReplicaAddress>? address = null) => KeyGenerator.Generate(
-        chain, size, signedCommands: false, address, limits is null ? null : limits with { PagedCheckpoints = false, TypedFormat = 1 });
+        string chain, int size, ProtocolLimits? limits, Func<int, ReplicaAddress>? address = null)
+    {
+        limits = (limits ?? ProtocolLimits.Oldest) with { SignedCommands = false, BatchDigests = false, PagedCheckpoints = false, TypedFormat = 1 };
+        return KeyGenerator.CreateInAnyFormat(chain, size, new() { Protocol = "chained", Limits = limits }, address);
+    }
 }

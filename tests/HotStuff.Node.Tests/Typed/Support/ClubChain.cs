@@ -30,7 +30,7 @@ internal sealed class ClubChain
             LimitsIn = epoch => LimitsOf(_epochs[(int)epoch.Number].Format),
         };
 
-        ProtocolLimits LimitsOf(int typedFormat) => new() { TypedFormat = typedFormat, StorageQuota = quota, ResponseQuota = quota };
+        ProtocolLimits LimitsOf(int typedFormat) => ProtocolLimits.Oldest with { TypedFormat = typedFormat, StorageQuota = quota, ResponseQuota = quota };
     }
 
     public IStateMachine Machine { get; }

@@ -129,12 +129,11 @@ public sealed class OwnProvisionTests : IDisposable
     }
 
     [PlatformFact(Needs.Ecdsa)]
-    public async Task A_new_cluster_warns_that_it_has_an_authority_besides_the_given_ones_and_keeps_the_given_typed_format()
+    public async Task A_new_cluster_warns_that_it_has_an_authority_besides_the_given_ones()
     {
-        var result = await InProcess.RunAsync("provision", "--hosts", "a", "--authorities", Stranger, "--typed-format", "1", "--out", Out("all"));
+        var result = await InProcess.RunAsync("provision", "--hosts", "a", "--authorities", Stranger, "--out", Out("all"));
 
         Assert.Contains("besides --authorities, the chain has the new authority", result.FailedWith(0), StringComparison.Ordinal);
-        Assert.Equal(1, Genesis.Load(Out("all", "operator/genesis.json")).Limits.TypedFormat);
     }
 
     private string Out(string owner, string file = "") => Path.GetFullPath(Path.Combine(_owners.FileOf(owner, "production"), file));

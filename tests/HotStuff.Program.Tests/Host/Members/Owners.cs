@@ -25,9 +25,9 @@ internal sealed class Owners : IDisposable
     public Task<ProcessResult> AssembleAsync(IEnumerable<string> owners, params string[] options) =>
         InProcess.RunAsync(["member", "assemble", .. owners.Select(MemberFileOf), "--chain", "ledger", "--out", Genesis, .. WithMachine(options)]);
 
-    /// <summary>Names the key-value store, unless the options choose a state machine, or a format that may have no name.</summary>
+    /// <summary>Names the key-value store, unless the options choose a state machine.</summary>
     public static string[] WithMachine(string[] options) =>
-        options.Any(option => option.Split('=')[0] is "--machine" or "--typed-format") ? options : [.. options, "--machine", "kv"];
+        options.Any(option => option.Split('=')[0] is "--machine") ? options : [.. options, "--machine", "kv"];
 
     /// <summary>Creates four members with authorities, and assembles their genesis file.</summary>
     public async Task FoundAsync(string signatures = "ed25519")

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using HotStuff.Crypto;
 
 namespace HotStuff.Host.Tests.Running;
 
@@ -181,9 +182,7 @@ public sealed class PrintedStepTests
         """);
 
     [PlatformFact(Needs.Linux)]
-    public Task The_draft_that_status_prints_brings_an_older_chain_up_to_date() => RunAsync("""
-        key() { hotstuff client-key "$1" | sed -n 's/^public key: //p'; }
-        hotstuff keygen --replicas 1 --typed-format 2 --authorities "$(key a.key),$(key b.key)" --base-port $PORT --out 'my chain'
+    public Task The_draft_that_status_prints_brings_an_older_chain_up_to_date() => RunAsync(FoundInTypedFormat2, """
         hotstuff node --genesis 'my chain/genesis.json' --key 'my chain/replica-0.key' --data data &
         started
         says '--response-quota 64GiB --storage-quota 2GiB --history-quota 8GiB' hotstuff status --genesis 'my chain/genesis.json'
@@ -220,9 +219,23 @@ public sealed class PrintedStepTests
         printf '%s\n' remote/var/lib/hotstuff/install 'my pods/kustomization.yaml' 'my site/a.example/install' | diff - used
         """);
 
-    private static async Task RunAsync(string script)
+    private static void FoundInTypedFormat2(string directory, int port)
+    {
+        var authorities = new Consensus.ClientAuthorities([TestKit.TestAuthorities.OwnerOf("a"), TestKit.TestAuthorities.OwnerOf("b")]);
+        var chain = new ChainOptions { Limits = new() { TypedFormat = 2, Authorities = authorities } };
+        var (genesis, keys) = KeyGenerator.CreateInAnyFormat("old", 1, chain, PortPlan.From(port).Local);
+        var folder = Directory.CreateDirectory(Path.Combine(directory, "my chain")).FullName;
+        genesis.Save(Path.Combine(folder, "genesis.json"));
+        ReplicaKeyFile.Save(Path.Combine(folder, "replica-0.key"), keys[0]);
+    }
+
+    private static Task RunAsync(string script) => RunAsync((_, _) => { }, script);
+
+    private static async Task RunAsync(Action<string, int> prepare, string script)
     {
         using var directory = new TemporaryDirectory();
+        var port = FreePorts.BasePort(2);
+        prepare(directory.Path, port);
         var start = new ProcessStartInfo("bash", ["-c", $"{Prelude}\n{script}"])
         {
             WorkingDirectory = directory.Path,
@@ -231,7 +244,7 @@ public sealed class PrintedStepTests
             RedirectStandardError = true,
         };
         start.Environment["PATH"] = $"{HotStuffProcess.Folder}:{Environment.GetEnvironmentVariable("PATH")}";
-        start.Environment["PORT"] = $"{FreePorts.BasePort(2)}";
+        start.Environment["PORT"] = $"{port}";
         using var shell = TestProcess.Start(start);
         var (output, error) = (shell.StandardOutput.ReadToEndAsync(), shell.StandardError.ReadToEndAsync());
         await shell.WaitForExitAsync().Soon();
