@@ -134,7 +134,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             "ClientCapabilities.Of(client).Sessions",
             "ClientCapabilities.Of(null).Sessions",
             ["nodes: liars,reconfigure"],
-            ["Recovers"]) { FirstSeed = 175 },
+            ["Recovers"]) { FirstSeed = 258 },
         new(
             "a subscriber above the chain's last change is not told",
             Journal,
