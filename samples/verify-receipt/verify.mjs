@@ -275,11 +275,10 @@ function checkSignedValue(chain, epoch, proof) {
   return `key ${key} had ${value === undefined ? 'no value' : `the value ${value}`} at height ${proof.height}`;
 }
 
-// Windows tools add a byte order mark, which the decoder removes, and may write UTF-16.
+// Windows tools may write UTF-16. The decoder removes a byte order mark.
 function readJson(file) {
   const content = readFileSync(file);
-  if (content[0] === 0xfe) content.swap16();
-  return JSON.parse(new TextDecoder(content[0] === 0xff ? 'utf-16le' : 'utf-8').decode(content));
+  return JSON.parse(new TextDecoder({ 0xff: 'utf-16le', 0xfe: 'utf-16be' }[content[0]] ?? 'utf-8', { fatal: true }).decode(content));
 }
 
 try {

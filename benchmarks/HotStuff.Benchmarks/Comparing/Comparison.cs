@@ -147,7 +147,7 @@ internal sealed class Comparison(ComparisonOptions options, CancellationToken ca
             using var bench = new Servers(cancellation);
             if (distanceMs is { } ms)
             {
-                string[] rows = [$"a 0 0 0 {ms}", $"b 0 0 0 {ms}", $"c 0 0 0 {ms}", $"far {ms} {ms} {ms} 0"];
+                string[] rows = [$"a,0,0,0,{ms}", $"b,0,0,0,{ms}", $"c,0,0,0,{ms}", $"far,{ms},{ms},{ms},0"];
                 await File.WriteAllLinesAsync(bench.PathOf("places.txt"), rows, cancellation);
             }
 

@@ -120,7 +120,7 @@ internal sealed partial class KvCommand : HostCommand
         var file = ValueFile.Read(option, path, IStateStore.MaxValueBytes * (isHex ? 2 : 1));
         try
         {
-            return isHex ? Convert.FromHexString(TextEncoding.Read(file).Trim()) : file;
+            return isHex ? Convert.FromHexString(BoundedFile.TextOf(file).Trim()) : file;
         }
         catch (FormatException)
         {

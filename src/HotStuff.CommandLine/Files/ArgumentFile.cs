@@ -10,7 +10,7 @@ internal static class ArgumentFile
         (arguments, error) = (null, null);
         try
         {
-            arguments = [.. Words(TextEncoding.Read(BoundedFile.Read(path)))];
+            arguments = [.. Words(BoundedFile.TextOf(BoundedFile.Read(path)))];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {

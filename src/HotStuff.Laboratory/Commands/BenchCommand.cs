@@ -47,7 +47,7 @@ internal sealed class BenchCommand : HostCommand
         NewOption.Milliseconds("--delay", "The delay added to every message between replicas", 0, 0, 10_000);
     private readonly Option<string?> _places = NewOption.OptionalText(
         "--places",
-        "Simulates sites from a file with one line per site: its name and its delays to all sites in ms. Replicas are placed round-robin",
+        "Simulates sites from a CSV file with a row per site: its name and its delays to all sites in ms. Replicas are placed round-robin",
         "FILE");
     private readonly Option<bool> _tls = NewOption.Flag("--tls", "Uses TLS for all connections to replicas, as between separate machines");
     private readonly Option<bool> _inProcess = NewOption.Flag(

@@ -21,9 +21,9 @@ internal static class ExperimentFile
     {
         try
         {
-            return Parse(BoundedFile.ReadText(path), path);
+            return Parse(BoundedFile.TextOf(BoundedFile.Read(path)), path);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or FormatException)
         {
             throw ProblemException.Usage($"{path} cannot be read: {e.Message}");
         }

@@ -7,21 +7,14 @@ public sealed class SavedFileTests : IDisposable
 {
     private readonly TestDirectory _directory = new();
 
-    public static TheoryData<string, bool> Encodings => new()
-    {
-        { "utf-8", true },
-        { "utf-16", true },
-        { "utf-16", false },
-        { "utf-16BE", true },
-        { "utf-16BE", false },
-        { "utf-32", true },
-    };
-
     public void Dispose() => _directory.Dispose();
 
     [Theory]
-    [MemberData(nameof(Encodings))]
-    public void Genesis_key_token_and_certificate_files_are_read_in_any_Unicode_encoding(string encoding, bool isMarked)
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    [InlineData("utf-32")]
+    public void Genesis_key_token_and_certificate_files_are_read_in_the_encoding_of_their_byte_order_mark(string encoding)
     {
         var chain = KeyGenerator.Create("saved", 4);
         var (genesisFile, keyFile) = (_directory.File("genesis.json"), _directory.File("r0.key"));
@@ -32,7 +25,7 @@ public sealed class SavedFileTests : IDisposable
         File.WriteAllText(tokenFile, "a+b/c=\r\n");
         File.WriteAllText(pemFile, "-----BEGIN CERTIFICATE-----\n");
         foreach (var file in (string[])[genesisFile, keyFile, tokenFile, pemFile])
-            SaveAgain(file, Encoding.GetEncoding(encoding), isMarked);
+            SaveAgain(file, Encoding.GetEncoding(encoding), isMarked: true);
 
         var genesis = Genesis.Load(genesisFile);
         Assert.Equal(chain.Genesis.ChainId, genesis.ChainId);
@@ -40,6 +33,21 @@ public sealed class SavedFileTests : IDisposable
         Assert.Equal(0, signer.Replica.Index);
         Assert.Equal("a+b/c=", TokenFile.Load(tokenFile));
         Assert.StartsWith("-----BEGIN", PemFile.Read(pemFile, 1024, isSecret: false), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("latin1", "Zürich")]
+    [InlineData("utf-16", "saved")]
+    [InlineData("utf-16BE", "saved")]
+    public void Another_encoding_without_a_byte_order_mark_is_named_as_the_cause(string encoding, string chain)
+    {
+        var file = _directory.File("genesis.json");
+        File.WriteAllText(file, $$"""{ "chain": "{{chain}}" }""");
+        SaveAgain(file, Encoding.GetEncoding(encoding), isMarked: false);
+
+        var problem = Assert.Throws<ConfigurationProblemException>(() => Genesis.Load(file));
+
+        Assert.Equal($"{file}: cannot read the file: the file is not text in UTF-8; save it as UTF-8", problem.Message);
     }
 
     [Fact]

@@ -27,7 +27,7 @@ public sealed class ArgumentFileTests : IDisposable
         File.WriteAllText(Words, "café\n", Encoding.Latin1);
 
         Assert.Equal(
-            $"{Words}: the file is not text in UTF-8 (byte 4); save it as UTF-8",
+            $"{Words}: the file is not text in UTF-8; save it as UTF-8",
             Program.CommandLine.Parse(["settings", $"@{Words}"]).Errors[0].Message);
     }
 

@@ -102,7 +102,7 @@ internal class CredentialFile<T> : ICredential
     }
 
     private static string HashOf(string? file, bool isSecret) =>
-        file is null ? "" : Convert.ToHexString(SHA256.HashData(ConfigurationFile.Read(file, MaxFileBytes, isSecret).Span));
+        file is null ? "" : Convert.ToHexString(SHA256.HashData(ConfigurationFile.ReadBytes(file, MaxFileBytes, isSecret)));
 
     private string HashFiles() => HashOf(_files?.Own, isSecret: false) + HashOf(_files?.Key, isSecret: true);
 

@@ -36,9 +36,7 @@ internal static class HoconFile
         string text;
         try
         {
-            text = TextEncoding.Read(reading.Read(path));
-            // Some editors end lines with a carriage return alone. A comment would then extend to the end of the file.
-            text = text.Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n');
+            text = BoundedFile.TextOf(reading.Read(path)).ReplaceLineEndings("\n");
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or FormatException)
         {

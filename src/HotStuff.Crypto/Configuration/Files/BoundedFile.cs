@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace HotStuff.Configuration;
 
 /// <summary>Reads a file that a user has named, and that may turn out to be a backup or an endless device.</summary>
@@ -6,6 +8,8 @@ internal static class BoundedFile
     /// <summary>The limit for files that people write.</summary>
     public const int MaxBytes = 4 * 1024 * 1024;
 
+    private const string NotText = "the file is not text in UTF-8; save it as UTF-8";
+
     /// <exception cref="IOException">The file cannot be read, or is too long.</exception>
     public static byte[] Read(string path)
     {
@@ -13,12 +17,21 @@ internal static class BoundedFile
         return TryRead(file, MaxBytes) ?? throw new IOException(TooLong(MaxBytes));
     }
 
-    /// <summary>Decodes like <see cref="File.ReadAllText(string)"/>, which replaces invalid bytes.</summary>
-    /// <inheritdoc cref="Read" path="/exception"/>
-    public static string ReadText(string path)
+    /// <summary>Decodes UTF-8, or the encoding that a byte order mark names.</summary>
+    /// <exception cref="FormatException">The content is not such text.</exception>
+    public static string TextOf(byte[] content)
     {
-        using var reader = new StreamReader(new MemoryStream(Read(path)));
-        return reader.ReadToEnd();
+        using var reader = new StreamReader(new MemoryStream(content), new UTF8Encoding(true, throwOnInvalidBytes: true));
+        try
+        {
+            // UTF-16 without a mark can be valid UTF-8.
+            var text = reader.ReadToEnd();
+            return text.Contains('\0', StringComparison.Ordinal) ? throw new FormatException(NotText) : text;
+        }
+        catch (DecoderFallbackException problem)
+        {
+            throw new FormatException(NotText, problem);
+        }
     }
 
     /// <summary>Null if there are more bytes, whatever length the file reports.</summary>

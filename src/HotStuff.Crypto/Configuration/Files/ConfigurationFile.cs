@@ -1,13 +1,22 @@
+using System.Text;
+
 namespace HotStuff.Configuration;
 
 /// <summary>Reads and writes small files, with one-line errors.</summary>
 internal static class ConfigurationFile
 {
-    /// <summary>Reads a file and converts it to UTF-8. Enforces <paramref name="maxBytes"/> regardless of the reported length.</summary>
-    public static ReadOnlyMemory<byte> Read(string path, int maxBytes, bool secret = false) => Try(path, "read", () =>
+    /// <summary>Reads a text file, and converts it to UTF-8 without a byte order mark.</summary>
+    public static ReadOnlyMemory<byte> Read(string path, int maxBytes, bool secret = false) =>
+        Encoding.UTF8.GetBytes(ReadText(path, maxBytes, secret));
+
+    public static string ReadText(string path, int maxBytes, bool secret = false) =>
+        Try(path, "read", () => BoundedFile.TextOf(ReadBytes(path, maxBytes, secret)));
+
+    /// <summary>Enforces <paramref name="maxBytes"/> regardless of the reported length.</summary>
+    public static byte[] ReadBytes(string path, int maxBytes, bool secret) => Try(path, "read", () =>
     {
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read);
-        // Access lists are not checked: up to version 0.4.0, keys on Windows inherited theirs, and those keys must still load.
+        // Access lists are not checked: existing keys on Windows may have inherited theirs, and must still load.
         if (secret && !OperatingSystem.IsWindows())
             RefuseOthers(path, File.GetUnixFileMode(file.SafeFileHandle));
 
@@ -16,7 +25,7 @@ internal static class ConfigurationFile
         if (content.Length == 0 && IsPipe(path))
             throw new ConfigurationProblemException($"{path}: the pipe is empty; a pipe can be read only once");
 
-        return TextEncoding.ToUtf8(content);
+        return content;
     });
 
     /// <summary>Detects pipes and devices, such as <c>&lt;(COMMAND)</c>, which cannot have sibling files.</summary>

@@ -25,7 +25,7 @@ internal static class JsonErrors
     private static string? DamageAt(ReadOnlySpan<byte> rest) => rest switch
     {
         [(byte)'\r' or (byte)'\n', ..] => "is wrapped in the middle of a value",
-        [0xc2, 0xa0, ..] or [0xa0, ..] => "has a no-break space",
+        [0xc2, 0xa0, ..] => "has a no-break space",
         [(byte)'>', ..] => "is quoted with >",
         [> 0x7f, ..] when Rune.DecodeFromUtf8(rest, out var character, out _) == OperationStatus.Done =>
             $"has the character U+{character.Value:X4} instead of a plain space or quotation mark",

@@ -6,7 +6,7 @@ namespace HotStuff.Configuration;
 /// <summary>Recognizes files with keys or tokens by their content, so that a mistyped output path cannot destroy one.</summary>
 internal static class SecretFiles
 {
-    private const int HeadBytes = 64 * 1024;
+    private const int HeadLength = 64 * 1024;
     private const int MinTokenLength = 16;
 
     /// <exception cref="IOException">The file holds a secret.</exception>
@@ -20,20 +20,20 @@ internal static class SecretFiles
 
     private static bool HoldsSecret(string path)
     {
-        var head = new byte[HeadBytes];
+        var head = new char[HeadLength];
         try
         {
             using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-            var content = TextEncoding.ToUtf8(head.AsMemory(0, file.ReadAtLeast(head, head.Length, throwOnEndOfStream: false))).Span;
-            var text = Encoding.Latin1.GetString(content).Trim();
-            return HasSecretField(content) || IsPrivatePem(text) || (IsToken(text) && IsPrivate(path));
+            using var reader = new StreamReader(file);
+            var text = new string(head, 0, reader.ReadBlock(head)).Trim();
+            return HasSecretField(Encoding.UTF8.GetBytes(text)) || IsPrivatePem(text) || (IsToken(text) && IsPrivate(path));
         }
         catch (UnauthorizedAccessException)
         {
             // A rename could replace another user's key without permission to read it.
             return IsPrivate(path);
         }
-        catch (Exception e) when (e is JsonException or FormatException or InvalidOperationException or FileNotFoundException)
+        catch (Exception e) when (e is JsonException or InvalidOperationException or FileNotFoundException)
         {
             return false;
         }
@@ -42,7 +42,7 @@ internal static class SecretFiles
     // Only top-level keys count: a report may quote any value of the store.
     private static bool HasSecretField(ReadOnlySpan<byte> content)
     {
-        if (!content.TrimStart(" \t\r\n"u8).StartsWith("{"u8))
+        if (!content.StartsWith("{"u8))
             return false;
         var reader = new Utf8JsonReader(content, isFinalBlock: false, state: default);
         while (reader.Read())

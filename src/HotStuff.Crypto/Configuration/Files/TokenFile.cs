@@ -19,7 +19,7 @@ internal static class TokenFile
     /// <exception cref="ConfigurationProblemException">The file is unreadable, malformed or, on Unix, not private.</exception>
     public static string Load(string path, int minLength = 1)
     {
-        var token = Encoding.Latin1.GetString(ConfigurationFile.Read(path, MaxFileBytes, secret: true).Span).Trim();
+        var token = ConfigurationFile.ReadText(path, MaxFileBytes, secret: true).Trim();
         var fits = token.Length >= minLength && token.Length <= MaxLength;
         if (!fits || token.Any(character => character is < '!' or > '~'))
             throw ConfigurationProblemException.Of(

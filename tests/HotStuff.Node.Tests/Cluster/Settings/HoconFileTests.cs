@@ -236,7 +236,7 @@ public sealed class HoconFileTests : IDisposable
     {
         var file = Path.Combine(_files.FullName, "node.conf");
         File.WriteAllBytes(file, Encoding.Latin1.GetBytes("hotstuff.data-directory = dät"));
-        Assert.Equal($"{file} cannot be read: the file is not text in UTF-8 (byte 28); save it as UTF-8", RefusalOf(file));
+        Assert.Equal($"{file} cannot be read: the file is not text in UTF-8; save it as UTF-8", RefusalOf(file));
     }
 
     /// <summary>A node's akka section must be parsed as Akka parses it. Akka's own files are the largest samples available.</summary>
