@@ -18,14 +18,6 @@ internal sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyLi
     /// </summary>
     public IReadOnlyList<Follower> Followers { get; init; } = [];
 
-    /// <summary>Replicas that run version 0.1.0, which lacks epochs. No epoch may be proposed while one is connected.</summary>
-    public IReadOnlyList<ReplicaId> WithoutEpochs { get; init; } = [];
-
-    /// <summary>Why no epoch may be proposed yet, in one line; null when one may.</summary>
-    public string? WhyNoEpoch => WithoutEpochs.Count == 0
-        ? null
-        : $"the binary of {string.Join(", ", WithoutEpochs)} does not support epochs: upgrade it first";
-
     /// <summary>A reachable follower that has not caught up, or null.</summary>
     public Follower? Behind
     {
@@ -109,4 +101,5 @@ internal sealed record Follower(Validator Replica, NodeStatus? Status)
 /// <param name="Replica">The replica.</param>
 /// <param name="IsReached">Whether it answered.</param>
 /// <param name="Problem">Why it did not answer, or why the epoch cannot begin, such as missing approvals; null if accepted.</param>
-internal sealed record ProposalAnswer(ReplicaId Replica, bool IsReached, string? Problem);
+/// <param name="Obstacles">The problem of a replica that answered, as codes.</param>
+internal sealed record ProposalAnswer(ReplicaId Replica, bool IsReached, string? Problem, Obstacles Obstacles = Obstacles.None);

@@ -48,27 +48,23 @@ internal sealed class GrantCheck(ReconnectingClient client, ClientCredentials cr
 
     private async Task AskAsync(ClientGrant grant)
     {
-        var isConnected = false;
         string? denial;
         try
         {
-            denial = RightsCommand.DenialIn((await client.UseAsync(Query, CancellationToken.None)).Result.Span);
+            var answer = await client.UseAsync(
+                connected => connected.QueryAsync(RightsCommand.CheckGrant(grant), Height.Genesis, CancellationToken.None),
+                CancellationToken.None);
+            denial = RightsCommand.DenialIn(answer.Result.Span);
         }
         catch (HotStuffClientException failure)
         {
-            // Connecting presents the grant. A denied query means nothing: replicas up to 0.3.0 take it for one of the state machine.
+            // Connecting presents the grant.
             if (failure.Reason != ClientFailure.Denied)
                 return;
-            denial = isConnected ? null : failure.Message;
+            denial = failure.Message;
         }
 
         lock (_lock)
             _verdict = (grant, denial);
-
-        Task<QueryResult> Query(HotStuffClient connected)
-        {
-            isConnected = true;
-            return connected.QueryAsync(RightsCommand.CheckGrant(grant), Height.Genesis, CancellationToken.None);
-        }
     }
 }

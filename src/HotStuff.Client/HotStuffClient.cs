@@ -7,7 +7,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Client;
 
-// The parameter names of version 0.1.x must stay, because callers use named arguments.
+// The parameter names differ from the interface's, and must stay, because callers use named arguments.
 #pragma warning disable CA1725
 
 /// <summary>A thread-safe client session. It accepts a result once f+1 replicas agree, since at least one of them is honest.</summary>
@@ -172,7 +172,6 @@ public sealed class HotStuffClient : IHotStuffClient
                 LinkFailures = replicas.All.Where(link => !link.IsUp).ToDictionary(link => link.Replica, link => link.LastFailure),
                 Advice = connection.Advice,
                 WhyOutdated = connection.WhyOutdated(replicas),
-                WithoutEpochs = [.. replicas.All.Where(link => options.Sessions.LacksEpochs(link.Welcome)).Select(link => link.Replica)],
                 Followers = next is null ? [] :
                 [
                     .. next.Configuration.Validators.Select(connection.Addresses.Present)
@@ -197,16 +196,17 @@ public sealed class HotStuffClient : IHotStuffClient
         ArgumentNullException.ThrowIfNull(options);
         ArgumentNullException.ThrowIfNull(next);
         var change = UnsafeByteOperations.UnsafeWrap(next.ToChange(options.Genesis.Limits).Encoded);
-        return SendToValidatorsAsync(options, new ProposeEpoch { Change = change }, timeout, cancellation);
+        return SendToValidatorsAsync(options, new ProposeEpoch { Change = change }, next, timeout, cancellation);
     }
 
     /// <summary>Sends a withdrawal to all reachable validators. An answer without a problem means that the draft is withdrawn.</summary>
     internal static Task<IReadOnlyList<ProposalAnswer>> WithdrawAsync(
         ClientOptions options, Withdrawal withdrawal, TimeSpan timeout, CancellationToken cancellation = default) =>
-        SendToValidatorsAsync(options, new ProposeEpoch { Withdrawal = ByteString.CopyFrom(withdrawal.Encode()) }, timeout, cancellation);
+        SendToValidatorsAsync(
+            options, new ProposeEpoch { Withdrawal = ByteString.CopyFrom(withdrawal.Encode()) }, next: null, timeout, cancellation);
 
     private static async Task<IReadOnlyList<ProposalAnswer>> SendToValidatorsAsync(
-        ClientOptions options, ProposeEpoch request, TimeSpan timeout, CancellationToken cancellation)
+        ClientOptions options, ProposeEpoch request, NextEpoch? next, TimeSpan timeout, CancellationToken cancellation)
     {
         await CallerContext.LeaveAsync();
         var last = await SlowReplicas.AskAsync(
@@ -221,13 +221,17 @@ public sealed class HotStuffClient : IHotStuffClient
             var replicas = connection.Links.Latest;
             var answers = await connection.Queries.ProposeAsync(replicas, request, left, cancellation);
             var isFinal = answers.Count(answer => answer is not null) >= replicas.Committee.Quorum || SlowReplicas.IsQuorumAbsent(replicas);
-            return ([.. replicas.All.Select((link, i) => AnswerOf(link, answers[i]))], isFinal);
+            return ([.. replicas.All.Select((link, i) => AnswerOf(link, answers[i], replicas.Configuration))], isFinal);
         }
 
-        static ProposalAnswer AnswerOf(ReplicaLink link, EpochProposed? answer) =>
-            answer is { Problem: var problem }
-                ? new ProposalAnswer(link.Replica, IsReached: true, problem.Length == 0 ? null : problem)
-                : new ProposalAnswer(link.Replica, IsReached: false, link.IsUp ? "no answer" : link.Problem);
+        ProposalAnswer AnswerOf(ReplicaLink link, EpochProposed? answer, EpochConfiguration current) => answer switch
+        {
+            null => new(link.Replica, IsReached: false, link.IsUp ? "no answer" : link.Problem),
+            { Problem: "" } => new(link.Replica, IsReached: true, Problem: null),
+            { Obstacles: 0, Problem: var text } =>
+                new(link.Replica, IsReached: true, text, Objection.ObstaclesIn(text, next?.Problem(current))),
+            _ => new(link.Replica, IsReached: true, answer.Problem, (Obstacles)answer.Obstacles),
+        };
     }
 
     internal static Task<(IReadOnlyList<AddressNotice> Notices, EpochChain Epochs)> ExchangeAddressesAsync(

@@ -87,6 +87,9 @@ public sealed class HotStuffClientException : HotStuffException
     /// <summary>Whether all replicas responded, but no f+1 results matched. Sending the command again cannot help.</summary>
     internal bool ResultsDiffer { get; init; }
 
+    /// <summary>The replicas' result for a denied request; null for another failure.</summary>
+    internal string? Denial { get; init; }
+
     private static bool MayHaveRunAfter(ClientFailure reason) => reason is ClientFailure.TimedOut or ClientFailure.Overloaded
         or ClientFailure.Closed or ClientFailure.SessionExpired or ClientFailure.ResultForgotten;
 }

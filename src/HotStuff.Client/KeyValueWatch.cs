@@ -6,18 +6,17 @@ namespace HotStuff.Client;
 /// <summary>Reads the change feed of a <see cref="KeyValueStore"/> for the keys with a prefix. f+1 replicas agree on each change.</summary>
 internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, WatchPosition after)
 {
-    // Retry limit. Restarted replicas, and those of version 0.1.x, may respond first although f+1 others have the changes.
-    private const int MaxRefusals = 20;
+    // Restarted replicas may respond first although f+1 others have the changes.
+    private const int MaxAttempts = 20;
 
-    private static readonly Backoff Retries = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(1));
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
-    private readonly ChainPoller _poller = new(client) { Topic = new ChangesQuery(prefix, After: default, UpTo: 0).Write() };
+    private readonly ChainPoller _poller = new(client) { Topic = ChangesQuery.TopicOf(prefix) };
 
     // The history that the place belongs to. A position that names none may be from the chain's first history.
     private long _history;
     private ChangedBlock _last = after.History == 0 ? default : new ChangedBlock(after.Place.Height, after.History);
     private bool _hasMore;
-    private bool _hasBegun;
     private bool _mayBeAhead;
 
     /// <summary>Starts after a height of the chain's current history.</summary>
@@ -40,7 +39,7 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
     /// <exception cref="OtherHistoryException">The chain does not contain what the watch has seen.</exception>
     public async Task<IReadOnlyList<KeyValueChange>?> NextAsync(CancellationToken cancellation)
     {
-        for (var (refusals, isGone, pause) = (1, false, Retries.First); ; refusals++)
+        for (var attempt = 1; ; attempt++)
         {
             var answer = await AskAsync(cancellation);
             if (answer.Span is [KeyValueChanges.OtherHistory])
@@ -56,19 +55,12 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
                 return page.Changes;
             }
 
-            isGone |= answer.Span is [KeyValueChanges.Gone];
-            // During an upgrade, the replicas that have the change feed may be unavailable for a while.
-            if (refusals >= MaxRefusals && (isGone || !_hasBegun))
-            {
-                return isGone ? null : throw new HotStuffClientException(
-                    ClientFailure.WrongVersion,
-                    "the replicas have no change feed: they do not run the key-value store, "
-                    + "or run a version older than 0.2.0 (see docs/reference/compatibility.md)");
-            }
-
+            if (answer.Span is not [KeyValueChanges.Gone])
+                throw new HotStuffClientException(ClientFailure.WrongVersion, "the replicas do not run the key-value store");
+            if (attempt == MaxAttempts)
+                return null;
             _hasMore = true;
-            pause = refusals < MaxRefusals ? pause : Retries.After(pause);
-            await Task.Delay(pause, ClientCapabilities.Of(client).Runtime.Time, cancellation);
+            await Task.Delay(RetryPause, ClientCapabilities.Of(client).Runtime.Time, cancellation);
         }
     }
 
@@ -79,22 +71,15 @@ internal sealed class KeyValueWatch(IHotStuffClient client, byte[] prefix, Watch
         // A pushed page would repeat changes that the watch has, and its history would not be checked.
         var isAhead = Place.Height > _poller.UpTo.Number;
         var answer = await _poller.NextAsync(Query, _hasMore, cancellation);
-        if (isAhead && _poller.IsPushed)
-            answer = await _poller.NextAsync(Query, hasMore: true, cancellation);
-        // Replicas of version 0.2.0 cannot check the history.
-        return answer.Span is [KeyValueChanges.CheckedPage or KeyValueChanges.OtherHistory or KeyValueChanges.Gone, ..]
-            ? answer
-            : await _poller.NextAsync(upTo => new ChangesQuery(prefix, Place, upTo.Number).Write(), hasMore: true, cancellation);
+        return isAhead && _poller.IsPushed ? await _poller.NextAsync(Query, hasMore: true, cancellation) : answer;
     }
 
     private void Advance(ChangesPage page)
     {
         var reached = page.Reached ?? ChangePlace.EndOf(_poller.UpTo);
-        var isFurther = reached.IsAfter(Place);
-        _last = page.Last ?? (isFurther ? default : _last);
-        Place = isFurther ? reached : Place;
+        _last = page.Last;
+        Place = reached.IsAfter(Place) ? reached : Place;
         _hasMore = page.Reached is not null;
-        _hasBegun = true;
     }
 
     /// <summary>

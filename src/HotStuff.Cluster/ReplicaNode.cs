@@ -219,7 +219,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
     /// <exception cref="SettingsException">The port cannot be bound.</exception>
     public bool JoinOps() => _ops.Join(_actors.Feed);
 
-    internal string? Propose(NextEpoch next) => _epochOperations.Propose(next, _actors.Consensus);
+    internal Objection? Propose(NextEpoch next) => _epochOperations.Propose(next, _actors.Consensus);
 
     Task<NodeReport> IOperatedNode.ReportAsync(bool withDigest, CancellationToken cancellation) => ReportAsync(withDigest, cancellation);
 
@@ -229,7 +229,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     long IOperatedNode.ClientDisconnects(ClientDisconnect reason) => ClientDisconnects(reason);
 
-    string? IOperatedNode.Propose(NextEpoch next) => Propose(next);
+    Objection? IEpochNode.Propose(NextEpoch next) => Propose(next);
 
     (NextEpoch Approved, string? NewKeyFile) IEpochNode.Approve(NextEpoch next, string file) => _epochOperations.Approve(next, file);
 

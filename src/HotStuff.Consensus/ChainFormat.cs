@@ -29,9 +29,6 @@ internal readonly struct ChainFormat(bool signedCommands, bool batchDigests, int
     /// <summary>Every replica can prove single commands of a batch, so that a command with a receipt needs no batch of its own.</summary>
     public bool HasReceiptTrees => signedCommands && typedFormat >= 3;
 
-    /// <summary>With <c>tls = auto</c>, a failed TLS handshake falls back to plaintext, because format 1 has no TLS.</summary>
-    public bool AllowsPlaintextFallback => !signedCommands;
-
     /// <summary>Blocks carry a timestamp.</summary>
     public bool HasBlockTime => signedCommands;
 

@@ -159,10 +159,6 @@ internal sealed class ReplicaDriver
                 foreach (var reader in readers)
                     _context.Send(reader, shortened);
                 break;
-            // A peer without lanes may be of version 0.1, which cannot decode the request.
-            case Effect.Disseminate { Message: PartsRequest { Positions.IsEmpty: true } } request
-                when _lanes is not null && !_context.Reads(request.To):
-                break;
             case Effect.EnteredView entered:
                 if (entered.Reason == EntryReason.QuorumCertificate)
                     _certified = new StrongBox<View>(entered.View.Previous);

@@ -61,19 +61,15 @@ internal static class StoreErrors
     public static StoreException Unopened(string path, RocksDbSharpException e)
     {
         var reason = OneLine(e);
-        if (IsHeld(path, reason))
+        if (FileErrors.IsDatabaseLocked(e) || (OperatingSystem.IsWindows() && IsOpenElsewhere(Path.Combine(path, "LOCK"))))
         {
             return WrongDirectory(
                 $"The store in {path} is in use by another process or another node: stop that one, or use another data directory.", e);
         }
 
-        if (reason.Contains("Column families not opened", StringComparison.Ordinal)
-            || reason.Contains("Not implemented", StringComparison.Ordinal))
-        {
+        if (FileErrors.IsUnsupported(e))
             return NewerFormat(path, "parts that this binary does not support", e);
-        }
-
-        if (reason.Contains("Corruption", StringComparison.Ordinal))
+        if (FileErrors.IsCorruption(e))
             return Damaged($"The store in {path}", reason, e);
         return Full(path, e) ?? WrongDirectory(
             $"The store in {path} cannot be opened ({reason}): "
@@ -99,10 +95,6 @@ internal static class StoreErrors
         + $"{FileErrors.RemedyFor(e) ?? "free disk space or check the disk"}, then start again.",
         e);
 
-    private static bool IsHeld(string path, string reason) => reason.Contains("lock hold", StringComparison.Ordinal)
-        || reason.Contains("/LOCK: Resource temporarily unavailable", StringComparison.Ordinal)
-        || (OperatingSystem.IsWindows() && IsOpenElsewhere(Path.Combine(path, "LOCK")));
-
     // Windows translates its messages, and RocksDB drops the code.
     private static bool IsOpenElsewhere(string file)
     {
@@ -119,7 +111,7 @@ internal static class StoreErrors
 
     private static StoreException? Full(string path, Exception e) => FileErrors.IsDiskFull(e)
         ? new($"The disk of {path} is full ({OneLine(e)}): free some space, and try again.", e)
-        : FileErrors.IsTooLarge(e) || e.Message.Contains("File too large", StringComparison.Ordinal)
+        : FileErrors.IsTooLarge(e)
             ? new($"A file in {path} is too large for its file system, or for the limit of ulimit -f.", e)
             : null;
 

@@ -20,7 +20,7 @@ internal static class StoreIdentity
             CheckReplica(database, owner);
     }
 
-    /// <summary>Locks out version 0.1.0, which lacks epoch support.</summary>
+    /// <summary>Marks the store as one that may have epochs.</summary>
     public static void PutFormat(WriteBatch batch, RocksDatabase database) => batch.Put(FormatKey, Number(FormatVersion), database.Meta);
 
     private static void CheckChain(RocksDatabase database, ChainId chain)
@@ -45,7 +45,7 @@ internal static class StoreIdentity
             throw StoreErrors.WrongChain($"The store in {database.Path}", found, chain);
     }
 
-    // Stores of version 0.1.0 name no owner; the first replica to open one claims it.
+    // Stores of format 1 may name no owner; the first replica to open one claims it.
     private static void CheckReplica(RocksDatabase database, ReplicaId replica)
     {
         if (database.Get(ReplicaKey, database.Meta) is { } encoded)
@@ -82,8 +82,7 @@ internal static class StoreIdentity
 /// Clean-shutdown marker: the digest (32 bytes) of <see cref="FileStatus.IdentityOf"/> and content of RocksDB's <c>CURRENT</c> file.
 /// </summary>
 /// <remarks>
-/// Opening the database, even with a binary of version 0.1.0, or restoring a copy replaces that file and invalidates the
-/// marker. Restoring a whole disk goes undetected.
+/// Opening the database or restoring a copy replaces that file and invalidates the marker. Restoring a whole disk goes undetected.
 /// </remarks>
 internal static class CleanStop
 {

@@ -47,7 +47,7 @@ public sealed record NodeStatus
     public bool IsStopping { get; init; }
 
     /// <summary>What the replica tells clients about its readiness.</summary>
-    internal ReplicaCondition Condition { get; init; }
+    internal ReplicaCondition Condition { get; init; } = ReplicaCondition.Ready;
 
     /// <summary>The request from which the state machine does not return, if any.</summary>
     internal StateMachine.NamedRequest? Hung { get; init; }
@@ -82,7 +82,7 @@ public sealed record NodeStatus
     /// <summary>The validators that the replica finds slow as leaders. It may name itself.</summary>
     internal ImmutableArray<ReplicaId> SlowMembers { get; init; } = [];
 
-    /// <summary>What the replica's clock showed when it answered; null before version 0.6.0.</summary>
+    /// <summary>What the replica's clock showed when it answered.</summary>
     internal DateTimeOffset? Clock { get; init; }
 
     /// <summary>The program version.</summary>
@@ -90,6 +90,9 @@ public sealed record NodeStatus
 
     /// <summary>The latest version of the state machine's rules that the program has; null if the replica does not report it.</summary>
     public int? RulesVersion { get; init; }
+
+    /// <summary>The latest typed format that the program supports.</summary>
+    internal int LatestTypedFormat { get; init; } = ProtocolLimits.LatestTypedFormat;
 
     /// <summary>The JSON of an epoch that was submitted and has not begun; null if there is none, or it was not requested.</summary>
     internal string? PendingEpoch { get; init; }

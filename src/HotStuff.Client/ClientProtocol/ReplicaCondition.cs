@@ -3,8 +3,6 @@ namespace HotStuff.Client;
 /// <summary>Whether a replica can take part, or why not. These numbers go over the wire, so a replica cannot choose the words.</summary>
 internal enum ReplicaCondition
 {
-    /// <summary>The replica runs 0.3.0 or older.</summary>
-    Unreported = 0,
     Ready = 1,
 
     /// <summary>A reason that this version does not know.</summary>

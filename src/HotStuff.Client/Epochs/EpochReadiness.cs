@@ -20,7 +20,7 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
         .Concat(status.Followers.Where(one => LacksRules(one.Status)).Select(one => (one.Replica.Replica, one.Status)));
 
     public IEnumerable<string> OldBinaries => Checked
-        .GroupBy(one => Unsupported(one.Replica, one.Report), one => one.Replica, StringComparer.Ordinal)
+        .GroupBy(one => Unsupported(one.Report), one => one.Replica, StringComparer.Ordinal)
         .Where(same => same.Key is not null)
         .Select(same => $"the binary of {new OwnerNames(next.Limits.Owners).Labels(same)} does not support {same.Key}");
 
@@ -37,7 +37,7 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
         {
             // A chain that is halted already loses nothing through the replicas that are down.
             var isRunning = next.Salvage is null && Reports.Count(one => one.Report is null) <= Current.Committee.MaxFaulty;
-            var missing = Checked.Where(one => (isRunning && one.Report is null) || Unsupported(one.Replica, one.Report) is not null)
+            var missing = Checked.Where(one => (isRunning && one.Report is null) || Unsupported(one.Report) is not null)
                 .Select(one => one.Replica)
                 .Where(next.Committee.Contains)
                 .ToList();
@@ -98,35 +98,8 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
         next.StateMachineVersion > Current.StateMachineVersion && report?.RulesVersion < next.StateMachineVersion;
 
     /// <summary>A feature that the next epoch introduces, and that a validator's binary lacks.</summary>
-    private string? Unsupported(ReplicaId replica, NodeStatus? report)
-    {
-        if (status.WithoutEpochs.Contains(replica))
-            return "epochs";
-        if (LacksRules(report))
-            return $"version {next.StateMachineVersion} of the rules";
-        // Binaries of 0.1.0 and 0.1.1 both report version 0.1.0.
-        var isBeforeFormat3 = report?.Version.StartsWith("0.1.", StringComparison.Ordinal) == true;
-        if (isBeforeFormat3 && next.Limits.PagedCheckpoints && !Current.Limits.PagedCheckpoints)
-            return "incremental snapshots";
-        if (isBeforeFormat3 && next.Limits.MaxResultBytes is not null && Current.Limits.MaxResultBytes is null)
-            return "maxResultBytes (--wide)";
-        var isBeforeFormat5 = report?.Version is ['0', '.', '1' or '2' or '3', '.', ..];
-        var typedFormat = report?.Version switch
-        {
-            _ when isBeforeFormat5 => 2,
-            ['0', '.', '4', '.', ..] => 3,
-            ['0', '.', '5' or '6', '.', ..] => 4,
-            _ => ProtocolLimits.LatestTypedFormat,
-        };
-        if (next.Limits.TypedFormat > Math.Max(typedFormat, Current.Limits.TypedFormat))
-            return $"typed format {next.Limits.TypedFormat}";
-        if (isBeforeFormat5 && next.Limits.History > Current.Limits.History)
-            return "salvages that end the clients' sessions";
-        if (typedFormat < 4 && (next.Limits.HistoryId != Current.Limits.HistoryId || !next.Limits.Revoked.All.IsEmpty))
-            return "salvages that name their history or revoke keys";
-        if (isBeforeFormat5 && !next.Limits.Owners.IsEmpty && Current.Limits.Owners.IsEmpty)
-            return "the list of owners";
-        // The same builds that report the version of their rules support observers.
-        return report is { RulesVersion: null } && !next.Observers.IsEmpty && Current.Observers.IsEmpty ? "observers" : null;
-    }
+    private string? Unsupported(NodeStatus? report) => LacksRules(report) ? $"version {next.StateMachineVersion} of the rules"
+        : next.Limits.TypedFormat > Current.Limits.TypedFormat && report?.LatestTypedFormat < next.Limits.TypedFormat
+            ? $"typed format {next.Limits.TypedFormat}"
+        : null;
 }

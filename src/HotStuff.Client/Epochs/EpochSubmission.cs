@@ -6,9 +6,6 @@ namespace HotStuff.Client;
 /// <summary>Checks an epoch change, proposes it, and waits for it. Every tool that submits a change uses this class.</summary>
 internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
 {
-    /// <summary>Part of a replica's response to a change whose new validators it has invited, but is not connected to.</summary>
-    public const string NotConnected = "must follow the chain first";
-
     public const string Dropped = "the change was dropped because no quorum voted for it: check that the validators run and have its "
         + "rules, and submit it again";
 
@@ -31,7 +28,7 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
     public bool Force { get; init; }
 
     /// <summary>Proposes to the operator's own node instead of all validators. It returns the problem, and is trusted.</summary>
-    public Func<NextEpoch, string?>? LocalProposer { get; init; }
+    public Func<NextEpoch, Objection?>? LocalProposer { get; init; }
 
     private Epoch Epoch => next.Configuration.Epoch;
 
@@ -144,8 +141,8 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
         var outcome = LocalProposer is null ? await ProposeToAllAsync(status, cancellation) : LocalProposer(next) switch
         {
             null => new EpochOutcome(EpochStage.Submitted, status),
-            var problem when IsNotConnected(problem) => await InviteAsync(status, problem, cancellation),
-            var problem => new EpochOutcome(EpochStage.Rejected, status, problem),
+            { Obstacles: Obstacles.NewValidators } problem => await InviteAsync(status, problem.Text, cancellation),
+            var problem => new EpochOutcome(EpochStage.Rejected, status, problem.Text),
         };
         return outcome with { Warnings = readiness.Warnings };
     }
@@ -153,8 +150,7 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
     private string? WhyNotProposed(ChainStatus status) =>
         status.WhyOutdated
         ?? (status.Replicas.All(replica => replica is null) ? "no replica answers" : null)
-        ?? EpochRules.WhyNot(status.Configuration, next.Configuration)
-        ?? (status.WithoutEpochs.Count > status.Configuration.Committee.MaxFaulty ? status.WhyNoEpoch : null);
+        ?? EpochRules.WhyNot(status.Configuration, next.Configuration);
 
     /// <summary>Makes the change the pending one, with too few approvals to begin it.</summary>
     private async Task<EpochOutcome> InviteAsync(ChainStatus status, string reason, CancellationToken cancellation)
@@ -167,12 +163,9 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
             return new EpochOutcome(EpochStage.Rejected, status, reason + advice);
         }
 
-        // A replica that makes the change pending responds with the missing approvals.
         var isApproved = next.Problem(current) is null;
-        var invitation = isApproved ? next.ToInvitation(current) : next;
-        var expected = invitation.Problem(current) ?? "";
-        var answers = await replicas.ProposeAsync(invitation, cancellation);
-        var declined = answers.Where(one => one.IsReached && one.Problem?.StartsWith(expected, StringComparison.Ordinal) == false).ToList();
+        var answers = await replicas.ProposeAsync(isApproved ? next.ToInvitation(current) : next, cancellation);
+        var declined = answers.Where(one => one.Obstacles.HasFlag(Obstacles.Declined)).ToList();
         // With all approvals, it overcomes its expiry and other drafts. Its new validators are not connected, so it does not begin yet.
         if (isApproved && declined.Count >= current.Committee.Quorum
             && status.Followers.Any(follower => current.FindNode(follower.Replica.Replica) is null))
@@ -199,7 +192,7 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
         // Slow replicas reject a change that has begun in the meantime.
         if (Decided(await replicas.AskAsync(next, cancellation)) is { } decided)
             return decided.Stage == EpochStage.Superseded ? decided : submitted;
-        var isInvited = rejected.Count(answer => IsNotConnected(answer.Problem!)) > committee.MaxFaulty;
+        var isInvited = rejected.Count(answer => answer.Obstacles.HasFlag(Obstacles.NewValidators)) > committee.MaxFaulty;
         var doubt = _accepted.Count == 0 ? "" : $"; the epoch may still begin, because {string.Join(", ", _accepted)} accepted it";
         var stage = isInvited ? EpochStage.Invited : EpochStage.Rejected;
         return submitted with { Stage = stage, Reason = ReasonOf(rejected, committee) + doubt };
@@ -216,8 +209,6 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
 
     private bool IsDropped(ChainStatus status) => status.Configuration.Committee.Members.Zip(status.Replicas)
         .Count(one => one.Second?.DroppedDraft == next.Digest && _accepted.Contains(one.First)) >= status.Configuration.Committee.OneHonest;
-
-    private static bool IsNotConnected(string problem) => problem.Contains(NotConnected, StringComparison.Ordinal);
 
     private static List<ReplicaId> UnreachableOf(IEnumerable<ProposalAnswer> answers) =>
         [.. answers.Where(answer => !answer.IsReached).Select(answer => answer.Replica)];

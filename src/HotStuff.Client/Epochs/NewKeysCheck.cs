@@ -6,13 +6,6 @@ namespace HotStuff.Client;
 /// <summary>Checks that validators have their new keys before an epoch begins, because a validator without them stops.</summary>
 internal static class NewKeysCheck
 {
-    // Part of the response to a proposal. Binaries of other versions search for this exact text.
-    private const string Marker = "cannot load its new keys";
-
-    public static string ProblemOf(ReplicaId replica) =>
-        $"{replica} {Marker}: "
-        + "the .next file beside its key file is missing, belongs to a different draft, or is unusable (see the log of its node or signer)";
-
     /// <summary>Lists, in one line, the validators that lack their new keys; null if none reports missing keys.</summary>
     public static async Task<string?> AskAsync(
         IEpochReplicas replicas, EpochConfiguration current, NextEpoch next, CancellationToken cancellation)
@@ -26,7 +19,7 @@ internal static class NewKeysCheck
             return null;
         var answers = await replicas.ProposeAsync(next.ToInvitation(current), cancellation);
         var lacking = answers
-            .Where(answer => renewed.Contains(answer.Replica) && answer.Problem?.Contains(Marker, StringComparison.Ordinal) == true)
+            .Where(answer => renewed.Contains(answer.Replica) && answer.Obstacles.HasFlag(Obstacles.NewKeys))
             .Select(answer => answer.Replica)
             .ToList();
         if (lacking.Count == 0)
@@ -34,7 +27,8 @@ internal static class NewKeysCheck
         var committee = next.Configuration.Committee;
         var away = answers.Where(answer => !answer.IsReached).Select(answer => answer.Replica);
         var left = committee.Members.Except([.. lacking, .. away]).Count();
-        return $"{ProblemOf(lacking[0])}{string.Concat(lacking.Skip(1).Select(other => $"; nor can {other}"))}; such a replica would stop, "
+        return Objection.OfNewKeys(lacking[0]).Text + string.Concat(lacking.Skip(1).Select(other => $"; nor can {other}"))
+            + "; such a replica would stop, "
             + (left >= committee.Quorum
                 ? "so the epoch starts only with hotstuff epoch submit --force"
                 : $"and so would the chain: {left} replicas would run, and {committee.Quorum} are needed");

@@ -1,14 +1,13 @@
 using Google.Protobuf;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Sessions;
 
 /// <summary>
-/// A client of a chain with unsigned commands, whose replicas may run release 0.1.0. Its Hello opens its only session, replicas sign
-/// nothing but results, and queries wait for no height.
+/// A client of a chain with unsigned commands. Its Hello opens its only session, replicas sign nothing but results, and queries wait
+/// for no height.
 /// </summary>
 internal sealed class UnsignedSessions : SignedSessions
 {
@@ -25,14 +24,9 @@ internal sealed class UnsignedSessions : SignedSessions
 
     public override ByteString NewNonce(HostRuntime runtime) => ByteString.Empty;
 
-    // Release 0.1.0 mistakes a TLS handshake for an oversized frame.
-    public override bool FallsBackToPlaintext(TlsMode mode) => mode == TlsMode.Auto;
-
     public override bool IsComplete(Welcome welcome) => true;
 
-    public override bool ExchangesKeys(Welcome? welcome) => false;
-
-    public override bool LacksEpochs(Welcome? welcome) => welcome is { KnowsAddresses: false };
+    public override bool ExchangesKeys => false;
 
     public override bool NeedsSignature(FrameType type) => false;
 

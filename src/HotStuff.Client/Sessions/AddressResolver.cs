@@ -104,7 +104,7 @@ internal sealed class AddressResolver(ClientOptions options, LinkPool links) : I
         if (_askedIn != links.Latest.Epoch)
             _asked.RemoveAll(link => !_awaited.Contains(link));
         _askedIn = links.Latest.Epoch;
-        foreach (var link in kept.Where(link => link.Welcome is { KnowsAddresses: true } && !_asked.Contains(link)))
+        foreach (var link in kept.Where(link => link.Welcome is not null && !_asked.Contains(link)))
         {
             _asked.Add(link);
             if (link.TrySend(FrameType.AddressNotices, new AddressNotices()))

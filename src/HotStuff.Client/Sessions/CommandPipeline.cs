@@ -188,7 +188,7 @@ internal sealed class CommandPipeline : IDisposable
     {
         if (_sessions.Grant is null || used is null)
             return false;
-        if (!GrantPresenter.IsGrantMissing(denied))
+        if (denied.Denial is not RightsCommand.NoGrant)
             return await UseRenewedGrantAsync(denied, used, cancellation);
         var identity = _batcher.Identity;
         Task begun;
@@ -412,7 +412,7 @@ internal sealed class CommandPipeline : IDisposable
         Task entered;
         lock (_lock)
         {
-            var isBehind = GrantPresenter.IsAuthorityMissing(denied) && used.HasAuthorityIn(_links.Current.Configuration);
+            var isBehind = RightsCommand.LacksAuthority(denied.Denial) && used.HasAuthorityIn(_links.Current.Configuration);
             entered = isBehind ? _options.Runtime.Relay(_epochLeft.Task) : Task.CompletedTask;
         }
 

@@ -7,8 +7,6 @@ namespace HotStuff.Client.Sessions;
 /// <summary>Creates the client's exceptions, with one-line messages.</summary>
 internal static class Failures
 {
-    private const string DeniedPrefix = "denied: ";
-
     public static HotStuffClientException OfCommand(ClientFailure reason, long sequence) => new(reason, reason switch
     {
         ClientFailure.TimedOut => $"command {sequence} got no result from f+1 replicas in time; it may still be executed",
@@ -27,12 +25,11 @@ internal static class Failures
     public static HotStuffClientException LateGrant() =>
         new(ClientFailure.TimedOut, "the client's grant got no result from f+1 replicas in time") { MayHaveRun = false };
 
-    public static HotStuffClientException Denied(ReadOnlySpan<byte> reason, bool mayRun = false) =>
-        new(ClientFailure.Denied, DeniedPrefix + Encoding.UTF8.GetString(reason)) { MayHaveRun = mayRun };
-
-    /// <summary>The replicas' reason for a denial; null for another failure.</summary>
-    public static string? DenialIn(Exception failure) =>
-        failure.Message.StartsWith(DeniedPrefix, StringComparison.Ordinal) ? failure.Message[DeniedPrefix.Length..] : null;
+    public static HotStuffClientException Denied(ReadOnlySpan<byte> reason, bool mayRun = false)
+    {
+        var denial = Encoding.UTF8.GetString(reason);
+        return new(ClientFailure.Denied, $"denied: {denial}") { MayHaveRun = mayRun, Denial = denial };
+    }
 
     public static HotStuffClientException OfWaiting(ClientFailure reason) => new(reason, reason switch
     {
@@ -47,7 +44,7 @@ internal static class Failures
 
     /// <summary>The failure of a call whose earlier commands or attempts were sent.</summary>
     public static HotStuffClientException AfterEarlierSend(HotStuffClientException last) =>
-        new(last.Reason, last.Message, last) { MayHaveRun = true, ResultsDiffer = last.ResultsDiffer };
+        new(last.Reason, last.Message, last) { MayHaveRun = true, ResultsDiffer = last.ResultsDiffer, Denial = last.Denial };
 
     public static HotStuffClientException Differing(long sequence, int results, bool hasAll) => new(
         ClientFailure.TimedOut,
@@ -69,7 +66,7 @@ internal static class Failures
     public static HotStuffClientException Forgotten() => new(
         ClientFailure.ResultForgotten, "the read was executed several times, but its result is too long for the replicas to keep");
 
-    /// <summary>Failure when a quorum has no proof of a value. A null lack argument means that the request was not understood.</summary>
+    /// <summary>Failure when a quorum has no proof of a value. Without a lack, the query has failed.</summary>
     public static HotStuffClientException NoProof(KeyProofs.Types.Lack? lack, ProtocolLimits limits) => new(
         lack == KeyProofs.Types.Lack.Checkpoint ? ClientFailure.NoCheckpoint : ClientFailure.NoProof, lack switch
         {
@@ -78,9 +75,7 @@ internal static class Failures
                 + $"every {limits.SnapshotBytes} bytes of commands, and when an epoch begins",
             KeyProofs.Types.Lack.Entries =>
                 "the replicas' state machine does not support proofs of values: it must implement IProvableState",
-            _ =>
-                "the value is too long to be sent, or the replicas run version 0.1.0, which has no proofs of values "
-                + "(see docs/reference/compatibility.md)",
+            _ => "the value is too long to be sent",
         });
 
     public static HotStuffClientException NoReceipts() => new(

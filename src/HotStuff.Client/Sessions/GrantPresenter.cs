@@ -10,12 +10,6 @@ internal sealed class GrantPresenter(
     // How often a grant is presented that the replicas reject. One attempt may not suffice, because they limit the grants per block.
     private const int MaxAttempts = 10;
 
-    /// <summary>Whether the replicas denied a request because they know no grant of the session.</summary>
-    public static bool IsGrantMissing(HotStuffClientException problem) => IsDenied(problem, RightsCommand.NoGrant);
-
-    /// <summary>Whether the replicas denied a request because their epoch lacks the authority of the session's grant.</summary>
-    public static bool IsAuthorityMissing(HotStuffClientException problem) => IsDenied(problem, RightsCommand.NoAuthority);
-
     /// <summary>
     /// Presents the grant in a new session. Other commands wait until the task completes, because they could overtake the grant. Requires
     /// the lock.
@@ -48,20 +42,17 @@ internal sealed class GrantPresenter(
                 // eviction. So the commands keep waiting, each until its own timeout.
             }
             catch (HotStuffClientException problem) when (
-                attempt < MaxAttempts && (problem.Reason != ClientFailure.Denied || IsDenied(problem, RightsCommand.TooManyGrants)))
+                attempt < MaxAttempts && (problem.Reason != ClientFailure.Denied || problem.Denial is RightsCommand.TooManyGrants))
             {
                 // The answer was lost, or the block had too many grants.
             }
             catch (Exception failure)
             {
-                ReleaseWaiting(identity, Failures.DenialIn(failure));
+                ReleaseWaiting(identity, (failure as HotStuffClientException)?.Denial);
                 throw;
             }
         }
     }
-
-    private static bool IsDenied(HotStuffClientException problem, string reason) =>
-        problem.Reason == ClientFailure.Denied && problem.Message.EndsWith(reason, StringComparison.Ordinal);
 
     private void ReleaseWaiting(ClientIdentity identity, string? denial)
     {

@@ -293,10 +293,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
     {
         // Concurrent requests share a write, so that their answers can share a signature. A lone one does not wait for the thread pool.
         var (isAlone, listed) = (Volatile.Read(ref _inFlight) == 1, shortlist?.Of(open.Replicas));
-        open.Ask(
-            link => (type != FrameType.AddressNotices || link.Welcome is { KnowsAddresses: true })
-                && (isAlone ? link.TrySend(type, request) : link.TrySendSoon(type, request)),
-            listed);
+        open.Ask(link => isAlone ? link.TrySend(type, request) : link.TrySendSoon(type, request), listed);
         return listed is null ? null : _time.CreateTimer(_ => open.AskOthers(), null, Shortlist.HeadStart, Timeout.InfiniteTimeSpan);
     }
 

@@ -8,8 +8,6 @@ namespace HotStuff.Client.Sessions;
 /// <summary>Connects to a replica's client port, with TLS as configured.</summary>
 internal sealed class ReplicaDialer(TlsMode mode, Genesis genesis, IIdentityKeys keys, TimeProvider time, HostRuntime runtime)
 {
-    private long? _plainSince;
-
     /// <summary>Why TLS did not authenticate the peer, phrased to follow "it" in a message; null if it did, or without TLS.</summary>
     public string? Doubt { get; private set; }
 
@@ -23,7 +21,7 @@ internal sealed class ReplicaDialer(TlsMode mode, Genesis genesis, IIdentityKeys
         Doubt = null;
         var stream = await runtime.ConnectAsync(validator.Address.Host, validator.Address.Ports.Client, cancellation);
         var isLocal = stream is NetworkStream network && ReplicaTls.IsOnThisMachine(network.Socket);
-        if (mode == TlsMode.Off || (mode == TlsMode.Auto && !IsTlsRequired && (isLocal || IsPlain)))
+        if (mode == TlsMode.Off || (mode == TlsMode.Auto && !IsTlsRequired && isLocal))
             return stream;
 
         var check = new CertificateCheck(
@@ -36,14 +34,7 @@ internal sealed class ReplicaDialer(TlsMode mode, Genesis genesis, IIdentityKeys
         }
         catch (AuthenticationException exception)
         {
-            throw new IOException(check.Problem is { } problem ? $"it {problem}" : ReplicaTls.WhyNot(exception), exception);
-        }
-        catch (IOException exception) when (SignedSessions.Of(genesis.Limits).FallsBackToPlaintext(mode))
-        {
-            _plainSince = time.GetTimestamp();
-            throw new IOException("it does not seem to support TLS", exception);
+            throw new IOException(check.Problem is { } problem ? $"it {problem}" : exception.GetBaseException().Message, exception);
         }
     }
-
-    private bool IsPlain => _plainSince is { } since && time.GetElapsedTime(since) < ReplicaTls.PlainPeriod;
 }

@@ -321,7 +321,7 @@ internal sealed class ReplicaLink(
     /// <summary>Called after each reply, so that an idle connection costs the replica no signatures.</summary>
     private void OfferKey()
     {
-        if (_sessions.ExchangesKeys(Welcome) && ReplyKeys.TryOffer() is { } offer && !TrySend(FrameType.KeyExchange, offer))
+        if (_sessions.ExchangesKeys && Welcome is not null && ReplyKeys.TryOffer() is { } offer && !TrySend(FrameType.KeyExchange, offer))
             ReplyKeys.WithdrawOffer();
     }
 

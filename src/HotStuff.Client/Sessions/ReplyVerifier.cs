@@ -5,7 +5,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>Decodes a replica's replies and verifies their signature or HMAC. Thread-safe, so that links verify in parallel.</summary>
-/// <param name="options">Supplies the rules of sessions and the size of the window.</param>
+/// <param name="options">Supplies the rules of sessions.</param>
 /// <param name="isNeeded">Whether any result is for an undecided command. If not, the costly verification is skipped.</param>
 /// <param name="findSent">Finds the undecided batch with exactly the sequence numbers of some results.</param>
 internal sealed class ReplyVerifier(
@@ -47,9 +47,8 @@ internal sealed class ReplyVerifier(
             return null;
         }
 
-        // A faulty replica must not inflate receipts. Replicas up to 0.3.0 sign all of a client's batches in a block together.
-        var isInflated = batch.Length > ReceiptDigests.MaxPerSignature
-            && (current.Configuration.Limits.Format.HasReceiptTrees || batch.Length > options.MaxOutstanding);
+        // A faulty replica must not inflate receipts.
+        var isInflated = batch.Length > ReceiptDigests.MaxPerSignature;
         return new VerifiedReplies(batch, replies.Mac.IsEmpty && !isInflated
             ? new SignedReply(current.Epoch, link.Replica, new Signature(replies.Signature.Memory), digests, tree)
             : null);

@@ -1,7 +1,6 @@
 using Google.Protobuf;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Sessions;
@@ -29,14 +28,9 @@ internal class SignedSessions
 
     public virtual ByteString NewNonce(HostRuntime runtime) => ConnectionStatements.NewNonce(runtime);
 
-    public virtual bool FallsBackToPlaintext(TlsMode mode) => false;
-
     public virtual bool IsComplete(Welcome welcome) => welcome.Nonce.Length == ConnectionStatements.NonceSize;
 
-    public virtual bool ExchangesKeys(Welcome? welcome) => welcome is { ExchangesKeys: true };
-
-    /// <summary>Every binary that can open the chain knows epochs. A false claim would let one replica veto them all.</summary>
-    public virtual bool LacksEpochs(Welcome? welcome) => false;
+    public virtual bool ExchangesKeys => true;
 
     /// <summary>
     /// Results, pushes, epochs and addresses are exempt, since they have their own proofs. Heartbeats only cause delay, and a rejected

@@ -78,7 +78,7 @@ internal sealed class EpochOperations(
         return (next.Approve(epochs.Keys.Signer), renewed);
     }
 
-    public string? Propose(NextEpoch next, IActorRef consensus)
+    public Objection? Propose(NextEpoch next, IActorRef consensus)
     {
         ArgumentNullException.ThrowIfNull(next);
         var known = epochs.Now;
@@ -92,8 +92,8 @@ internal sealed class EpochOperations(
             return MissingKeys(next) ?? Submit(next, known, consensus);
         if (next.ApprovedBy(current).Count == 0)
             return missing;
-        var declined = Update(current, consensus, pending => pending.Offer(next, _time.GetElapsedTime(0)));
-        return MissingKeys(next) is { } keys ? $"{declined ?? missing}; {keys}" : declined ?? missing;
+        Objection? declined = Update(current, consensus, pending => pending.Offer(next, _time.GetElapsedTime(0)));
+        return (declined ?? new Objection(missing, Obstacles.Approvals)).And(MissingKeys(next));
     }
 
     /// <summary>Handles an encoded <see cref="Withdrawal"/>. Returns why the draft is not withdrawn; null if it is.</summary>
@@ -130,7 +130,7 @@ internal sealed class EpochOperations(
         }
     }
 
-    private string? Submit(NextEpoch next, Membership known, IActorRef consensus)
+    private Objection? Submit(NextEpoch next, Membership known, IActorRef consensus)
     {
         var current = known.Current;
         var change = next.ToChange(current.Limits);
@@ -150,10 +150,7 @@ internal sealed class EpochOperations(
         if (declined is not null)
             return declined;
         if (absent.Count > 0)
-        {
-            return $"{EpochWarnings.Names(absent, new OwnerNames(next.Configuration.Limits.Owners))} {EpochSubmission.NotConnected}: "
-                + "start with this file, and wait until it is connected";
-        }
+            return Objection.OfNewValidators(EpochWarnings.Names(absent, new OwnerNames(next.Configuration.Limits.Owners)));
 
         consensus.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([change], PassedOn: false)));
         return null;
@@ -186,8 +183,8 @@ internal sealed class EpochOperations(
         && ConsensusSystem.IsConnected(system, NodeEpochs.PeerAddressOf(joining));
 
     /// <summary>An unavailable signer process is not asked, because the request would block.</summary>
-    private string? MissingKeys(NextEpoch next) =>
-        signer?.Problem is not null || epochs.Keys.FindsKeysOf(next.Configuration) ? null : NewKeysCheck.ProblemOf(self);
+    private Objection? MissingKeys(NextEpoch next) =>
+        signer?.Problem is not null || epochs.Keys.FindsKeysOf(next.Configuration) ? null : Objection.OfNewKeys(self);
 
     /// <summary>Why this binary cannot take part in an epoch; null if it can.</summary>
     private string? WhyNotKnown(NextEpoch next) => next.Configuration.StateMachineVersion <= epochs.LatestVersion

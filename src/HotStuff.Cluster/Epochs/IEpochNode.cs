@@ -4,7 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Operations for an epoch change, in addition to <see cref="IOperatedNode.Propose"/>.</summary>
+/// <summary>Operations for an epoch change.</summary>
 internal interface IEpochNode : IOperatedNode
 {
     /// <summary>The replica's key file, or the genesis file if the keys are not in a local file.</summary>
@@ -30,6 +30,10 @@ internal interface IEpochNode : IOperatedNode
     /// part in it, or the approval would not count.
     /// </exception>
     (NextEpoch Approved, string? NewKeyFile) Approve(NextEpoch next, string file);
+
+    /// <summary>Proposes the next epoch. Once f+1 current validators have approved it, its new validators may follow the chain.</summary>
+    /// <returns>Why the epoch cannot begin yet; null if the proposal was submitted.</returns>
+    Objection? Propose(NextEpoch next);
 
     /// <summary>The current validators, including this one, at their client ports.</summary>
     IEpochReplicas Replicas { get; }

@@ -34,8 +34,6 @@ internal sealed class NodeKeys
         {
             AdmitsMembersOnly = true,
             Secret = secret,
-            // A secret is configured only when all members support it, and then they all support TLS too.
-            MayKnowNoTls = genesis.Limits.Format.AllowsPlaintextFallback && secret is null,
         };
     }
 

@@ -30,10 +30,6 @@ internal interface IOperatedNode : IOpsMember
     /// <summary>This replica's validator entry. A follower's entry comes from the next epoch, or the last one that included it.</summary>
     Validator Description { get; }
 
-    /// <summary>Proposes the next epoch. Once f+1 current validators have approved it, its new validators may follow the chain.</summary>
-    /// <returns>Why the epoch cannot begin yet, in one line; null if the proposal was submitted.</returns>
-    string? Propose(NextEpoch next);
-
     /// <summary>The node's counters.</summary>
     NodeCounters Counters { get; }
 

@@ -7,8 +7,8 @@ namespace HotStuff.Cluster;
 
 /// <summary>The file in which a data directory names its state machine. Another one would execute the stored blocks differently.</summary>
 /// <remarks>
-/// The first line is the name, which is all that version 0.3.0 accepts for a built-in machine. For other machines, the class follows, for
-/// error messages only, and then the names of a typed service's tables.
+/// The first line is the name. Unless the machine is built in, the class follows, for error messages only, and then the names of a typed
+/// service's tables.
 /// </remarks>
 internal sealed class MachineFile
 {
@@ -21,7 +21,7 @@ internal sealed class MachineFile
     public MachineFile(string directory)
     {
         (_directory, _path) = (directory, Path.Combine(directory, "machine"));
-        var text = File.Exists(_path) ? Encoding.UTF8.GetString(ConfigurationFile.Read(_path, MaxBytes).Span) : "";
+        var text = File.Exists(_path) ? ConfigurationFile.ReadText(_path, MaxBytes) : "";
         _lines = text.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         IsUnknown = Name is null && File.Exists(Path.Combine(directory, "CURRENT"));
     }

@@ -133,10 +133,7 @@ internal static class NodeStartup
             genesis.Limits.Largest,
             () => epochs.Now.MaxFrameBytes,
             replicaAt => new ReplicaSecurity(
-                settings.Tls, genesis.ChainId, epochs.Keys.Certificate, epochs.Known.VerifyPeer, replicaAt, environment.Runtime.Time)
-            {
-                MayKnowNoTls = genesis.Limits.Format.AllowsPlaintextFallback,
-            },
+                settings.Tls, genesis.ChainId, epochs.Keys.Certificate, epochs.Known.VerifyPeer, replicaAt, environment.Runtime.Time),
             loggers,
             () => epochs.Now.Observers,
             proof => epochs.Known.Authenticate(proof)?.PublicKey);

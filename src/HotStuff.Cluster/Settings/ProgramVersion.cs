@@ -8,7 +8,7 @@ internal static class ProgramVersion
     private const int CommitDigits = 40;
     private const int ShownDigits = 7;
 
-    /// <summary>The version, with the short commit hash if known: <c>0.2.0+1a2b3c4</c>.</summary>
+    /// <summary>The version, with the short commit hash if known: <c>0.7.0+1a2b3c4</c>.</summary>
     public static string Text { get; } = Shorten(
         typeof(ProgramVersion).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "");
 

@@ -61,19 +61,15 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
             ? _faults.Where(fault => fault.Condition == NoAnswer).Select(fault => fault.Replica).Except(before.Committee.Members)
             : [];
 
-    /// <summary>The condition of a validator or observer. That of an older version is inferred from the rest of its status.</summary>
+    /// <summary>The condition of a validator or observer.</summary>
     public static ReplicaCondition ConditionOf(NodeStatus? status, ChainStatus chain) => status switch
     {
         null => NoAnswer,
         { IsStopping: true } => Stopping,
         _ when status.Epoch < chain.Configuration.Epoch => NotInEpoch,
         { DivergedAt: not null } => Diverged,
-        { Condition: Ready or Unreported, Floor: null } when Cluster.Readiness.IsInSalvage(status) => InSalvage,
-        { Condition: not Unreported } => status.Condition,
-        { IsValidator: true } when status.PeersProven < chain.Configuration.Committee.Quorum - 1 => TooFewPeers,
-        { IsRemembering: true } => Recovering,
-        { Floor: { } floor } => floor >= Salvage.FirstView ? AwaitsSalvage : LostVotes,
-        _ => status.Committed.Number - status.Executed.Number > Cluster.Readiness.MaxLag ? Behind : Ready,
+        { Condition: Ready, Floor: null } when Cluster.Readiness.IsInSalvage(status) => InSalvage,
+        _ => status.Condition,
     };
 
     /// <summary>The condition of a validator or observer, including a lack of progress.</summary>
@@ -103,9 +99,6 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
 
         if (names.Labels(_committee.Members.Where(IsSlow)) is { Length: > 0 } slow)
             yield return $"  {slow}: slow as a leader; see \"A replica is slow\" in docs/operate/troubleshooting.md";
-        var older = chain.Replicas.OfType<NodeStatus>().Where(status => status.Condition == Unreported).Select(status => status.Replica);
-        if (names.Labels(older) is { Length: > 0 } labels)
-            yield return $"  {labels}: a version before 0.4.0, which reports some problems only at /readyz";
     }
 
     /// <summary>Why <c>status</c> fails, in one line; null if it succeeds.</summary>

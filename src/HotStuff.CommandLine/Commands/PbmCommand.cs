@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -73,16 +72,6 @@ internal sealed class PbmCommand : HostCommand
                 $"the node is '{first}'{(problem is null ? "" : $", {problem}")}; allowed: HOST:PORT, PORT from 1 to 65535");
     }
 
-    /// <summary>
-    /// Chooses the node in an operator's folder of 0.3.0. There, 0.3.0 called the local node and needed --trust, but 0.4.0 called r0. A
-    /// command such as kill must not reach the wrong one.
-    /// </summary>
-    internal static (string Host, int Port) WithoutNodeAddress((string Host, int Port) first, bool hasTrustOption) =>
-        first.Host == DefaultHost ? first
-        : hasTrustOption ? (DefaultHost, PortPlan.Default.Of(0).Command)
-        : throw ProblemException.Usage(
-            "this folder does not name your node: write its HOST:PORT to the file node.address, or pass HOST:PORT or --replica");
-
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
         var words = arguments.GetValue(_words) ?? [];
@@ -117,8 +106,6 @@ internal sealed class PbmCommand : HostCommand
             (host, port) = (isLocal ? DefaultHost : validator.Address.Host, validator.Address.Ports.Command);
             // Replicas on different machines share their ports, so the local one need not be r0.
             expected = (isChosen ? validator.Replica : null, chain);
-            if (!isChosen && tls is not null)
-                (host, port) = WithoutNodeAddress((host, port), arguments.IsGiven(_trust));
         }
 
         using var security = Security(arguments) ?? (tls is null ? null : CommandSecurity.Load(tls.Certificate, tls.Key, tls.Trust));
@@ -184,7 +171,7 @@ internal sealed class PbmCommand : HostCommand
     {
         if (!File.Exists(folder.NodeAddressFile))
             return null;
-        var text = Encoding.UTF8.GetString(ConfigurationFile.Read(folder.NodeAddressFile, MaxAddressBytes).Span).Trim();
+        var text = ConfigurationFile.ReadText(folder.NodeAddressFile, MaxAddressBytes).Trim();
         return HostNames.TryParseEndPoint(text, out var host, out var port, out _)
             ? (host, port)
             : throw ProblemException.Usage($"{folder.NodeAddressFile} has '{Printable.Of(text)}'; allowed: HOST:PORT");

@@ -72,10 +72,7 @@ internal sealed class RehearseCommand : FileCommand
 
         if (exitCode == 0 && File.Exists(plan.TranscriptFile))
             return;
-        var name = program.FullPath;
-        throw new ProblemException(Array.Exists(lines, line => line.Contains("rehearsal", StringComparison.OrdinalIgnoreCase)
-            && !line.Contains(folder, StringComparison.Ordinal) && !line.StartsWith("at ", StringComparison.Ordinal))
-            ? $"{name} does not support rehearse: build it with HotStuff.Hosting 0.2.0 or later (see docs/reference/compatibility.md)"
-            : $"{name} failed to replay the blocks (exit code {exitCode}): {Printable.Of(string.Join(' ', lines.Take(2)))}");
+        throw new ProblemException(
+            $"{program.FullPath} failed to replay the blocks (exit code {exitCode}): {Printable.Of(string.Join(' ', lines.Take(2)))}");
     }
 }

@@ -61,7 +61,7 @@ internal sealed class CommandFiles(CancellationToken cancellation) : IDisposable
         return spool;
     }
 
-    /// <summary>Like <see cref="BackupAsync"/>, but also decompresses it, so that a service's program of any release can read it.</summary>
+    /// <summary>Like <see cref="BackupAsync"/>, but also decompresses it, because plans read only uncompressed backups.</summary>
     public async Task<string> PlainBackupAsync(string path, Genesis genesis)
     {
         path = await BackupAsync(path);
@@ -87,8 +87,6 @@ internal sealed class CommandFiles(CancellationToken cancellation) : IDisposable
             throw ProblemException.Usage($"{name} is a terminal, and a backup is binary; allowed: a file or a pipe");
         path = _outputPipe is null ? path : NewSpool(name);
         _output = Path.GetFullPath(path);
-        // A program that was built with version 0.3.0 does not do this itself.
-        NewFile.RemoveAbandoned(_output);
         return path;
     }
 

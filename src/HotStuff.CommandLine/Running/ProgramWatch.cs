@@ -14,7 +14,7 @@ internal sealed class ProgramWatch : IDisposable
     private readonly IDisposable _file;
     private readonly RunningRequest _running;
 
-    /// <summary>Asks the program to mark its requests in a file of its working directory. Version 0.5.0 ignores that.</summary>
+    /// <summary>Asks the program to mark its requests in a file of its working directory.</summary>
     public ProgramWatch(ProcessStartInfo start)
     {
         var path = start.Environment[ProgramChannel.RunningVariable] = Path.Combine(start.WorkingDirectory, "running");

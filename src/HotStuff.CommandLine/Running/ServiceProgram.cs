@@ -77,14 +77,9 @@ internal sealed class ServiceProgram
             throw new ProblemException($"the program fails in {mark}: {problem}");
         if (exitCode == 0 && File.Exists(OfflinePlan.ReportFileOf(planFile)))
             return await File.ReadAllTextAsync(OfflinePlan.ReportFileOf(planFile), cancellation);
-        throw new ProblemException(exitCode == 0 || Array.Exists(lines, IsFromOlderVersion)
-            ? $"{FullPath} cannot run offline: name the service's program, built with this version of HotStuff.Hosting"
+        throw new ProblemException(exitCode == 0
+            ? $"{FullPath} cannot run offline: name the service's program, built with HotStuff.Hosting"
             : Printable.Of(exitCode == 1 && lines is [var reason, ..] ? reason : Failure()));
-
-        static bool IsFromOlderVersion(string line) => line.Contains("offline-file", StringComparison.OrdinalIgnoreCase)
-            || line.Contains("offline_file", StringComparison.OrdinalIgnoreCase)
-            || line.Contains("discriminator id 'description'", StringComparison.Ordinal)
-            || line.Contains("discriminator id 'history'", StringComparison.Ordinal);
 
         string Failure() => $"{FullPath} failed (exit code {exitCode}): {string.Join(' ', lines.Take(2))}"
             + (plan is DescriptionPlan || Settings.Count > 0 || File.Exists(OfflinePlan.BegunFileOf(planFile))
@@ -112,10 +107,10 @@ internal sealed class ServiceProgram
         // Its files can be removed only after it has exited.
         var unfinished = await watch.WaitAsync(process, Timeout);
         cancellation.ThrowIfCancellationRequested();
-        string[] lines = [.. await errors, .. await output];
-        if (unfinished is not null && Array.Exists(lines, line => line.StartsWith("Stack overflow", StringComparison.Ordinal)))
-            unfinished = unfinished with { Problem = $"the stack overflowed, and {unfinished.Problem}" };
-        return (process.ExitCode, lines, unfinished);
+        // The runtime's last words, such as "Stack overflow.", begin the standard error.
+        if (unfinished is not null && await errors is [var first, ..])
+            unfinished = unfinished with { Problem = $"{unfinished.Problem}; it printed: {Printable.Of(first)}" };
+        return (process.ExitCode, [.. await errors, .. await output], unfinished);
     }
 
     /// <summary>Shows the progress, and returns the first other lines. The reason for a failure comes before them.</summary>
@@ -143,7 +138,7 @@ internal sealed class ServiceProgram
         var environment = Environment.GetEnvironmentVariable("DOTNET_ENVIRONMENT")
             ?? Environment.GetEnvironmentVariable("ASPNETCORE_ENVIRONMENT") ?? "Development";
         start.Environment["DOTNET_ENVIRONMENT"] = start.Environment["ASPNETCORE_ENVIRONMENT"] = environment;
-        // With this prefix, the node's file takes precedence. Unlike PublishedFiles, it works with every builder and release.
+        // With this prefix, the node's file takes precedence. Unlike PublishedFiles, it works with every builder.
         Pass(AppSettings.PublishedIn(Folder, environment), "DOTNET_", start);
         return start;
     }

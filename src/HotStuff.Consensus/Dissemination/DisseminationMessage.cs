@@ -180,7 +180,7 @@ internal sealed record CompactProposal(
 
 /// <summary>
 /// Asks a proposer for the batches at these positions of its block. Without positions, it asks any peer for the whole proposal
-/// (<see cref="ProposalRelay"/>); version 0.4 ignores that.
+/// (<see cref="ProposalRelay"/>).
 /// </summary>
 internal sealed record PartsRequest(BlockId Block, ImmutableArray<int> Positions) : DisseminationMessage
 {

@@ -35,8 +35,8 @@ internal sealed record Salvage(View View, QuorumCertificate From)
         new(Math.Max(FirstView.Number, (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond));
 
     /// <summary>
-    /// Whether a block is the first after a salvage. Version 0.1.1 derived that block from the decision, so its proposer
-    /// may be nominal.
+    /// Whether a block is the first after a salvage. In data format 2, that block is derived from the decision, so its
+    /// proposer may be nominal.
     /// </summary>
     public static bool Proposes(Block block) => block.View >= FirstView && block.Justify.View < FirstView;
 

@@ -9,8 +9,7 @@ internal abstract record ConsensusMessage
     /// <summary>The message's epoch.</summary>
     public virtual Epoch Epoch => Epoch.Genesis;
 
-    // Not abstract, because programs compiled against version 0.1.0 or later may derive from this type.
-    internal virtual MessageType Type => throw new ArgumentException($"not a message of the protocol: {GetType().Name}");
+    internal abstract MessageType Type { get; }
 }
 
 /// <summary>One value for each <see cref="ConsensusMessage"/>. The compiler finds a missing case in a switch over an enum only.</summary>

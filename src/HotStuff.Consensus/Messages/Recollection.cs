@@ -38,9 +38,7 @@ internal sealed record Recollection(
     /// <inheritdoc/>
     public override Epoch Epoch => HighQc.Statement.Epoch;
 
-    /// <summary>
-    /// Whether the sender is neither recovering nor below its floor. Always false from replicas of version 0.1.0.
-    /// </summary>
+    /// <summary>Whether the sender is neither recovering nor below its floor.</summary>
     public bool KnowsItsVotes { get; init; }
 
     internal override MessageType Type => MessageType.Recollection;

@@ -82,7 +82,7 @@ internal sealed class BlockTree
 
     /// <summary>
     /// Whether the block or an ancestor closes the epoch. If a block with commands is certified above the closing block, the epoch counts
-    /// as open again: its voters run version 0.1.0, which ignores epoch changes.
+    /// as open again. Stored chains have such blocks, because data format 1 has no epoch changes.
     /// </summary>
     public bool IsClosed(Block block) => _nodes[block.Id].IsClosed;
 

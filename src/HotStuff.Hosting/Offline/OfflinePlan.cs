@@ -13,10 +13,7 @@ namespace HotStuff.Offline;
 [JsonDerivedType(typeof(InspectionPlan), "inspection")]
 internal abstract record OfflinePlan(string GenesisFile)
 {
-    /// <summary>
-    /// The environment variable that names the plan's file. It maps to a setting, so binaries that do not know that setting fail at
-    /// start-up instead of running a replica.
-    /// </summary>
+    /// <summary>The environment variable that names the plan's file.</summary>
     public const string Variable = "HOTSTUFF__OFFLINE_FILE";
 
     [JsonIgnore]

@@ -5,7 +5,7 @@ namespace HotStuff.Offline;
 /// <summary>How a service's program reports to the command that runs it: by marked lines among its own on standard error.</summary>
 internal static class ProgramChannel
 {
-    /// <summary>Set by a command that reads the marks and holds a <see cref="ParentPipe"/>. Version 0.3.0 does neither.</summary>
+    /// <summary>A program of 0.6.0 writes the marks and watches its <see cref="ParentPipe"/> only if this is set.</summary>
     public const string Variable = "HOTSTUFF_PROGRAM_CHANNEL";
 
     /// <summary>Names the file in which the program marks its <see cref="StateMachine.RunningRequest"/> for the command.</summary>

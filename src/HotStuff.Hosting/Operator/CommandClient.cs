@@ -63,7 +63,7 @@ internal sealed class CommandClient : IAsyncDisposable
     /// <summary>The node's reported chain, or null.</summary>
     public string? Chain { get; private set; }
 
-    /// <summary>The node's reported chain id; null for a seed, and for binaries up to version 0.2.0.</summary>
+    /// <summary>The node's reported chain id; null for a seed.</summary>
     internal string? ChainId { get; private set; }
 
     /// <summary>Whether the connection is reusable: false after a stream or a connection failure.</summary>

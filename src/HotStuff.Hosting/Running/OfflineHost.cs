@@ -27,19 +27,16 @@ internal static class OfflineHost
     private static ReplicaService Run(IServiceProvider provider, Action<IStateMachine, WorkProgress> work)
     {
         var replica = provider.GetService<ReplicaService>();
-        var hasChannel = Environment.GetEnvironmentVariable(ProgramChannel.Variable) is not null;
         using var orphaned = new CancellationTokenSource();
-        if (hasChannel)
-            ParentPipe.Watch(orphaned);
+        ParentPipe.Watch(orphaned);
         using var marks = Environment.GetEnvironmentVariable(ProgramChannel.RunningVariable) is { } file
             ? MappedFile.TryOpen(file, RunningRequest.Bytes)
             : null;
-        var progress = hasChannel
-            ? new WorkProgress(line => ProgramChannel.WriteLine(ProgramChannel.Progress + line), TimeProvider.System, orphaned.Token)
-            {
-                Running = marks is null ? null : new RunningRequest(marks.Memory),
-            }
-            : WorkProgress.None;
+        var progress = new WorkProgress(
+            line => ProgramChannel.WriteLine(ProgramChannel.Progress + line), TimeProvider.System, orphaned.Token)
+        {
+            Running = marks is null ? null : new RunningRequest(marks.Memory),
+        };
         try
         {
             work(replica?.StateMachine() ?? throw new SettingsException("this program has a client, and no replica"), progress);
@@ -47,7 +44,7 @@ internal static class OfflineHost
         }
         catch (Exception problem) when (problem is HotStuffException || FileErrors.Is(problem) || orphaned.IsCancellationRequested)
         {
-            ProgramChannel.WriteLine((hasChannel ? ProgramChannel.Failure : "") + FileErrors.Describe(problem));
+            ProgramChannel.WriteLine(ProgramChannel.Failure + FileErrors.Describe(problem));
             Environment.Exit(1);
         }
 

@@ -44,7 +44,7 @@ internal sealed class ChangeStream(EventStream events, StreamLimits limits, bool
             await events.KeepAliveAsync(opening);
             var reader = await opening;
             // A subscriber that has named no position needs one to reconnect with.
-            await events.WriteAsync(after is null && reader.Position is { } start ? IdOf(start) : []);
+            await events.WriteAsync(after is null ? IdOf(reader.Position) : []);
             await FollowAsync(feed, reader);
         }
         finally
@@ -61,7 +61,7 @@ internal sealed class ChangeStream(EventStream events, StreamLimits limits, bool
         var position = own.Position;
         while (true)
         {
-            var (page, changed) = position is { } known ? feed.FindAfter(known) : default;
+            var (page, changed) = feed.FindAfter(position);
             if (changed is not null)
             {
                 await events.KeepAliveAsync(changed);
@@ -70,23 +70,20 @@ internal sealed class ChangeStream(EventStream events, StreamLimits limits, bool
 
             if (page is not null)
             {
-                await WriteAsync(page.TextAfter(position!.Value.Number), page);
+                await WriteAsync(page.TextAfter(position.Number), page);
             }
             else
             {
-                own = own.Position == position ? own : ChangeReader.After(_client, position!.Value);
-                page = await CatchUpAsync(own, mayWait: position is null || !feed.KnowsItsStart);
+                own = own.Position == position ? own : ChangeReader.After(_client, position);
+                page = await CatchUpAsync(own);
             }
 
             position = page.Last;
         }
     }
 
-    /// <summary>
-    /// Reads and writes a page that the shared feed does not have. Replicas of version 0.2.0 cannot tell the feed where it starts, so until
-    /// their next change each stream waits for it alone.
-    /// </summary>
-    private async Task<EventPage> CatchUpAsync(ChangeReader own, bool mayWait)
+    /// <summary>Reads and writes a page that the shared feed does not have.</summary>
+    private async Task<EventPage> CatchUpAsync(ChangeReader own)
     {
         async Task<EventPage> ReadAsync()
         {
@@ -95,7 +92,7 @@ internal sealed class ChangeStream(EventStream events, StreamLimits limits, bool
             return read;
         }
 
-        var reading = mayWait ? ReadAsync() : limits.CatchingUp.RunAsync(events.Address, ReadAsync, _ended);
+        var reading = limits.CatchingUp.RunAsync(events.Address, ReadAsync, _ended);
         await events.KeepAliveAsync(reading);
         var page = await reading;
         await WriteAsync(page.Text, page);

@@ -30,9 +30,8 @@ internal sealed class SharedFeed
     private readonly FeedJson _records;
     private readonly SharedCall<ChangeReader> _findEnd;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private bool _isOpen;
 
-    // The change before the first page. Null until it is known.
+    // The change before the first page. Null until the subscription is open.
     private ChangePosition? _start;
     private long _bytes;
     private int _streams;
@@ -42,16 +41,6 @@ internal sealed class SharedFeed
         _client = client;
         _records = records;
         _findEnd = new SharedCall<ChangeReader>(() => OpenAsync(after: null, _unused.Token));
-    }
-
-    /// <summary>Whether all changes before the kept pages exist already, so that reading them never waits for a block.</summary>
-    public bool KnowsItsStart
-    {
-        get
-        {
-            lock (_lock)
-                return _start is not null;
-        }
     }
 
     /// <summary>Adds a stream, which must call <see cref="Leave"/>.</summary>
@@ -104,7 +93,7 @@ internal sealed class SharedFeed
     {
         lock (_lock)
         {
-            if (_isOpen && !(position.Number >= _start?.Number))
+            if (position.Number < _start?.Number)
                 return (null, null);
             var index = _pages.FindLastIndex(page => page.After <= position.Number);
             if (index < 0 || position.Number >= _pages[index].Last.Number)
@@ -148,7 +137,7 @@ internal sealed class SharedFeed
             while (true)
             {
                 var page = new EventPage(await reader.NextAsync(_unused.Token), _records);
-                Publish(new ChangePosition(page.After, history: 0), page);
+                Publish(start: null, page);
                 if (!reader.HasMore)
                     await Task.Delay(PausePerStream * Volatile.Read(ref _streams), _unused.Token);
             }
@@ -169,7 +158,6 @@ internal sealed class SharedFeed
     {
         lock (_lock)
         {
-            _isOpen = true;
             _start ??= start;
             if (page is not null)
             {

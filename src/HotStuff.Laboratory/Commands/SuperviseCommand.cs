@@ -56,7 +56,8 @@ internal sealed class SuperviseCommand : HostCommand
         var start = program.StartInfoOfNode(folder.Node);
         start.Environment[SupervisedHost.Variable] = "1";
         using var process = program.Start(start);
-        string? cause = null, last = null;
+        // The runtime and a host without a log explain a crash at the start of standard error.
+        string? firstError = null, last = null;
         var output = Task.WhenAll(CopyAsync(process.StandardOutput), CopyAsync(process.StandardError));
         try
         {
@@ -71,21 +72,19 @@ internal sealed class SuperviseCommand : HostCommand
         // A child of the program may keep the pipes open.
         await Task.WhenAny(output, Task.Delay(OutputBound, CancellationToken.None));
         File.Delete(folder.StartedFile);
-        return (process.ExitCode, string.Concat((cause ?? last ?? "no output").Trim().Take(MaxReasonLength)));
+        return (process.ExitCode, string.Concat((firstError ?? last ?? "no output").Trim().Take(MaxReasonLength)));
 
         async Task CopyAsync(StreamReader reader)
         {
             while (await reader.ReadLineAsync(CancellationToken.None) is { } line)
             {
-                cause ??= IsCause(line) ? line : null;
+                if (reader == process.StandardError && ProgramChannel.After(SupervisedHost.Started, line) is null)
+                    firstError ??= string.IsNullOrWhiteSpace(line) ? null : line;
                 last = string.IsNullOrWhiteSpace(line) ? last : line;
                 Record(line, folder, log, process.Id);
             }
         }
     }
-
-    private static bool IsCause(string line) =>
-        line.Contains("cannot start: ", StringComparison.Ordinal) || line.StartsWith("Unhandled exception", StringComparison.Ordinal);
 
     private static void Record(string line, OwnerFolder folder, LogFile log, int processId)
     {

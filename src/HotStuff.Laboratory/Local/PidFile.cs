@@ -10,7 +10,6 @@ internal static class PidFile
     // Start times are computed from the boot time and can differ a little from reading to reading.
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(2);
 
-    /// <summary>Writes exactly two fields, because binaries of version 0.1.0 accept no more.</summary>
     public static void Write(string path, Process process) => File.WriteAllText(
         path, string.Create(CultureInfo.InvariantCulture, $"{process.Id} {process.StartTime.ToUniversalTime():O}\n"));
 
@@ -21,8 +20,7 @@ internal static class PidFile
             return null;
 
         var fields = File.ReadAllText(path).Split(' ', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        // Binaries of version 0.1.1 write a third field.
-        if (fields.Length is not (2 or 3)
+        if (fields.Length != 2
             || !int.TryParse(fields[0], NumberStyles.None, CultureInfo.InvariantCulture, out var id)
             || !DateTimeOffset.TryParse(fields[1], CultureInfo.InvariantCulture, DateTimeStyles.RoundtripKind, out var started))
         {

@@ -128,8 +128,8 @@ internal sealed partial class ReplicatedState
             _closing = block;
         if (block.IsEmpty || _closing == block)
             return [];
-        // Only replicas of version 0.1.0 order commands above a closing block in the same epoch, and they executed the
-        // closing block as an ordinary block.
+        // Stored chains may have commands above a closing block of the same epoch. Data format 1 has no epochs, so its replicas
+        // executed the closing block as an ordinary block.
         if (_closing is { } taken)
         {
             _closing = null;

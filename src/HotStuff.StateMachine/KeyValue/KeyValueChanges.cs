@@ -20,22 +20,20 @@ internal sealed record KeyValueChange(ChangePlace Place, long History, byte[] Ke
 
 /// <summary>
 /// One page of results from the change feed. If the page is full, Reached is the position up to which it has scanned. Reached is null if
-/// the page has all changes up to the requested height. Last is the value for the next query; null if the history was not checked.
+/// the page has all changes up to the requested height. Last is the value for the next query.
 /// </summary>
-internal sealed record ChangesPage(IReadOnlyList<KeyValueChange> Changes, ChangePlace? Reached, ChangedBlock? Last);
+internal sealed record ChangesPage(IReadOnlyList<KeyValueChange> Changes, ChangePlace? Reached, ChangedBlock Last);
 
 /// <summary>
-/// A change feed query. Last is the last block up to After that changed any key, or null to skip the check of the history. Encoding: the
-/// operation, last known height (8) and position (4), highest height (8), prefix.
+/// A change feed query. Last is the last block up to After that changed any key, if the client knows it. Encoding: the operation, last
+/// known height (8) and position (4), complement of the highest height (8), prefix, Last (16). A topic has zeros, and ends with the prefix.
 /// </summary>
-/// <remarks>
-/// With Last, the highest height is complemented, and Last (16) follows the prefix. Replicas of version 0.2.0 take that for a query within
-/// the same scope, and respond with an empty page.
-/// </remarks>
-internal sealed record ChangesQuery(byte[] Prefix, ChangePlace After, long UpTo, ChangedBlock? Last = null)
+internal sealed record ChangesQuery(byte[] Prefix, ChangePlace After, long UpTo, ChangedBlock Last = default)
 {
     private const int HeadBytes = 1 + 8 + 4 + 8;
     private const int LastBytes = 8 + 8;
+
+    public static byte[] TopicOf(byte[] prefix) => [(byte)KeyValueOperation.Changes, .. new byte[HeadBytes - 1], .. prefix];
 
     public static ChangesQuery? TryRead(ReadOnlySpan<byte> query)
     {
@@ -53,27 +51,22 @@ internal sealed record ChangesQuery(byte[] Prefix, ChangePlace After, long UpTo,
 
     public byte[] Write()
     {
-        var bytes = new byte[HeadBytes + Prefix.Length + (Last is null ? 0 : LastBytes)];
+        var bytes = new byte[HeadBytes + Prefix.Length + LastBytes];
         var writer = new CanonicalWriter(bytes);
         writer.Byte((byte)KeyValueOperation.Changes);
         writer.Int64(After.Height);
         writer.Int32(After.Position);
-        writer.Int64(Last is null ? UpTo : ~UpTo);
+        writer.Int64(~UpTo);
         writer.Bytes(Prefix);
-        if (Last is { } last)
-        {
-            writer.Int64(last.Height);
-            writer.Int64(last.History);
-        }
-
+        writer.Int64(Last.Height);
+        writer.Int64(Last.History);
         return bytes;
     }
 }
 
 /// <summary>
-/// The change feed of a key-value store, which holds its latest changes. They are not part of the replicated state, so replicas of
-/// version 0.1.x, which have no change feed, have the same state. All replicas that still have the
-/// requested changes return the same bytes.
+/// The change feed of a key-value store, which holds its latest changes. They are not part of the replicated state, but all replicas that
+/// still have the requested changes return the same bytes.
 /// </summary>
 /// <remarks>A change is encoded as height (8), position (4), key length (4), value length (4; -1 for a deletion), key, value.</remarks>
 internal sealed class KeyValueChanges
@@ -83,13 +76,10 @@ internal sealed class KeyValueChanges
     /// </summary>
     public const byte Gone = 0xff;
 
-    /// <summary>The first byte of a page of results for a query that checks the history.</summary>
-    public const byte CheckedPage = 0xfd;
-
     /// <summary>The response of a replica whose changes up to the query's position are not those that the client has seen.</summary>
     public const byte OtherHistory = 0xfc;
 
-    private const byte Page = 0xfe;
+    private const byte Page = 0xfd;
     private const int HeadBytes = 8 + 4 + 4 + 4;
     private const long MaxBytes = 64 * 1024 * 1024;
     private const int ChunkBytes = 128 * 1024;
@@ -114,12 +104,12 @@ internal sealed class KeyValueChanges
         var reader = new CanonicalReader(answer);
         var changes = new List<KeyValueChange>();
         var (mark, reached) = (reader.Byte(), new ChangePlace(reader.Int64(), reader.Int32()));
-        if (mark is not (Page or CheckedPage))
+        if (mark != Page)
             return null;
-        ChangedBlock? last = mark == CheckedPage ? new ChangedBlock(reader.Int64(), reader.Int64()) : null;
+        var last = new ChangedBlock(reader.Int64(), reader.Int64());
         while (!reader.Failed && reader.Position < answer.Length)
         {
-            var history = last is null ? 0 : reader.Int64();
+            var history = reader.Int64();
             var place = Read(ref reader, out var key, out var value, out var isRemoval);
             changes.Add(new KeyValueChange(place, history, key.ToArray(), isRemoval ? null : value.ToArray()));
         }
@@ -211,8 +201,8 @@ internal sealed class KeyValueChanges
     }
 
     /// <summary>
-    /// Writes a marker byte, the position reached if the page of results is full (12 bytes; otherwise 0), and the changes that match the
-    /// prefix. A checked page also has the last changed block (16) after the position, and the history (8) before each change.
+    /// Writes a marker byte, the position reached if the page of results is full (12 bytes; otherwise 0), the last changed block (16), and
+    /// the changes that match the prefix, each after its history (8).
     /// </summary>
     public void WritePage(ChangesQuery query, IBufferWriter<byte> page)
     {
@@ -222,9 +212,9 @@ internal sealed class KeyValueChanges
             return;
         }
 
-        var last = query.Last ?? default;
+        var last = query.Last;
         // Replicas are only known to have executed the blocks up to the highest height of the query.
-        if (query.Last is not null && query.After.Height <= query.UpTo && !TryConfirm(query.After.Height, ref last))
+        if (query.After.Height <= query.UpTo && !TryConfirm(query.After.Height, ref last))
         {
             page.Write([OtherHistory]);
             return;
@@ -233,15 +223,11 @@ internal sealed class KeyValueChanges
         var changes = new ArrayBufferWriter<byte>();
         var reached = Collect(query, changes, ref last);
         var writer = new CanonicalWriter(page.GetSpan(1 + 8 + 4 + 8 + 8));
-        writer.Byte(query.Last is null ? Page : CheckedPage);
+        writer.Byte(Page);
         writer.Int64(reached.Height);
         writer.Int32(reached.Position);
-        if (query.Last is not null)
-        {
-            writer.Int64(last.Height);
-            writer.Int64(last.History);
-        }
-
+        writer.Int64(last.Height);
+        writer.Int64(last.History);
         page.Advance(writer.Length);
         page.Write(changes.WrittenSpan);
     }
@@ -253,7 +239,7 @@ internal sealed class KeyValueChanges
         if (_complete?.IsAfter(start) != false || _chunks.Find(chunk => chunk.Last.IsAfter(start)) is not { } first)
             return null;
         var height = first.Blocks.Find(block => block.Height > after.Number).Height;
-        WritePage(new ChangesQuery(prefix, start, height, Last: default(ChangedBlock)), page);
+        WritePage(new ChangesQuery(prefix, start, height), page);
         return new Height(height);
     }
 
@@ -307,12 +293,8 @@ internal sealed class KeyValueChanges
                 last = chunk.Blocks[block];
                 if (key.StartsWith(query.Prefix))
                 {
-                    if (query.Last is not null)
-                    {
-                        BinaryPrimitives.WriteInt64BigEndian(changes.GetSpan(sizeof(long)), last.History);
-                        changes.Advance(sizeof(long));
-                    }
-
+                    BinaryPrimitives.WriteInt64BigEndian(changes.GetSpan(sizeof(long)), last.History);
+                    changes.Advance(sizeof(long));
                     changes.Write(chunk.Bytes.AsSpan(start..reader.Position));
                 }
 

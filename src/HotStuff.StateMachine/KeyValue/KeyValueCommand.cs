@@ -14,9 +14,7 @@ internal enum KeyValueOperation : byte
     Increment = 5,
     Scan = 6,
 
-    /// <summary>
-    /// Valid only as a query. As a command it is malformed, as it is in version 0.1.x.
-    /// </summary>
+    /// <summary>Valid only as a query. As a command it is malformed.</summary>
     Changes = 7,
 }
 

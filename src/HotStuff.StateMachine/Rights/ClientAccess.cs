@@ -6,8 +6,7 @@ namespace HotStuff.StateMachine;
 
 /// <summary>Access control on chains with authorities. It depends only on the chain, so all replicas reach the same decisions.</summary>
 /// <remarks>
-/// Revoked keys and denial messages are replicated state. Never reword the messages: replicas would diverge from those of versions
-/// 0.1.1 and 0.2.0.
+/// Revoked keys and denial messages are replicated state. Never reword the messages: stored blocks would replay differently.
 /// </remarks>
 internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
 {
@@ -44,7 +43,7 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
     public string? WhyNot(ClientGrant? grant, DateTimeOffset? now) =>
         grant is null ? RightsCommand.NoGrant
         : IsRevoked(grant) ? $"the rights of {grant.Name} were revoked"
-        : !Authorities.Contains(grant.Authority.Span) ? $"who gave {grant.Name} its rights {RightsCommand.NoAuthority}"
+        : !Authorities.Contains(grant.Authority.Span) ? RightsCommand.NoAuthority(grant)
         : now > grant.Expiry ? string.Create(
             CultureInfo.InvariantCulture, $"the rights of {grant.Name} ended on {grant.Expiry.UtcDateTime:yyyy-MM-dd HH:mm} UTC")
         : null;

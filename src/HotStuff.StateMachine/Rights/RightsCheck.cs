@@ -18,8 +18,7 @@ internal sealed class RightsCheck(
 
     public RightsVerdict Run(bool hasSessionExpired)
     {
-        var hasValidGrant = access.WhyNot(_grant, now) is null;
-        if (hasValidGrant && _grant!.Rights.HasFlag(ClientRights.Write))
+        if (access.WhyNot(_grant, now) is null && _grant!.Rights.HasFlag(ClientRights.Write))
             return new RightsVerdict(RightsOutcome.MayWrite, segment.BodyDigest) { Grant = _grant };
 
         string? reason = null;
@@ -41,7 +40,6 @@ internal sealed class RightsCheck(
         return new RightsVerdict(outcome, segment.BodyDigest, reason ?? "")
         {
             Grant = access.WhyNot(_grant, now) is null ? _grant : null,
-            HasValidGrant = hasValidGrant,
             IsFinal = onlyPresents || (_grant is not null && access.HasEnded(_grant, now)),
         };
     }

@@ -6,15 +6,12 @@ namespace HotStuff.StateMachine;
 /// <summary>Commands that manage rights on chains with authorities. They are ordered as usual, but bypass the state machine.</summary>
 /// <remarks>
 /// Encoding: a reserved 16-byte prefix, then the kind (1 byte). Using a grant adds the client key's signature (64) and the grant. Revoking
-/// adds the client key (32).
+/// adds the client key (32). The denials here are results in stored blocks, so their bytes never change, and serve clients as codes.
 /// </remarks>
 internal static class RightsCommand
 {
     /// <summary>Denial for a session that never presented a grant, or was evicted.</summary>
     public const string NoGrant = "the session uses no grant: give the client its key and grant";
-
-    /// <summary>The end of the denial of a grant whose authority the epoch lacks.</summary>
-    internal const string NoAuthority = "is no authority of this epoch";
 
     /// <summary>Denial when a block or batch exceeds its grant limit.</summary>
     internal const string TooManyGrants = "too many clients begin to use grants at once: try again";
@@ -24,6 +21,7 @@ internal static class RightsCommand
     internal const byte Use = 1;
     internal const byte Revocation = 2;
 
+    private const string NoAuthorityEnd = "is no authority of this epoch";
     private const byte Check = 3;
     private const int MaxUseBytes = SegmentProof.SignatureSize + ClientGrant.MaxBytes;
 
@@ -56,11 +54,15 @@ internal static class RightsCommand
             ? ClientGrant.TryDecode(grant.ToArray())
             : null;
 
-    /// <summary>The answer to <see cref="CheckGrant"/>. The prefix tells it from what an older replica's state machine answers.</summary>
+    /// <summary>The answer to <see cref="CheckGrant"/>.</summary>
     internal static byte[] Verdict(string? denial) => [.. Mark, .. Encoding.UTF8.GetBytes(denial ?? "")];
 
     internal static string? DenialIn(ReadOnlySpan<byte> verdict) =>
         Is(verdict) && ContentOf(verdict) is { IsEmpty: false } denial ? Encoding.UTF8.GetString(denial) : null;
+
+    internal static string NoAuthority(ClientGrant grant) => $"who gave {grant.Name} its rights {NoAuthorityEnd}";
+
+    internal static bool LacksAuthority(string? denial) => denial?.EndsWith(NoAuthorityEnd, StringComparison.Ordinal) == true;
 
     internal static bool Is(ReadOnlySpan<byte> command) => command.StartsWith(Mark);
 

@@ -17,9 +17,6 @@ internal sealed record RightsVerdict(RightsOutcome Outcome, Digest Commands, str
 
     public string? Owner => Grant?.Owner;
 
-    /// <summary>Whether the session has a valid grant, so that other batches of it may be allowed.</summary>
-    public bool HasValidGrant { get; init; }
-
     /// <summary>Whether no later epoch can let the commands reach the state machine.</summary>
     public bool IsFinal { get; init; }
 

@@ -9,9 +9,6 @@ internal sealed class NewFile : IDisposable
     // Other programs, such as rclone, also have files that end in .partial.
     private const string Suffix = ".hotstuff.partial";
 
-    // Programs that were built with version 0.3.0 use this one.
-    private const string OldSuffix = ".partial";
-
     private readonly string _path;
     private readonly FileStream _file;
     private long _flushed;
@@ -51,7 +48,6 @@ internal sealed class NewFile : IDisposable
     public static void RemoveAbandoned(string fullPath)
     {
         Remove(fullPath + Suffix);
-        Remove(fullPath + OldSuffix);
         WorkLock.TryCleanUp(() =>
         {
             var others = Directory.GetFiles(Path.GetDirectoryName(fullPath) ?? fullPath, "*" + Suffix);

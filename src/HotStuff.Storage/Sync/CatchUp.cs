@@ -62,16 +62,8 @@ internal sealed class CatchUp : IDisposable
             case SyncInput.FetchBlocks fetch when IsIdle && fetch.Wanted.Above >= _lastSnapshot:
                 _downloader.Begin(new Descent(_setup, fetch.Wanted, _offers, Keep));
                 break;
-            case SyncInput.FetchState(var known, var doubtful) when IsIdle:
-                // Peers before version 0.6.0 offer no checkpoint until they have pruned blocks.
-                if (known is not null)
-                    _offers.TryAdd(_setup.Self, new Unverified<CheckpointCertificate>(known));
-                _downloader.Begin(new Survey(_offers, Height.Genesis)
-                {
-                    IsForState = true,
-                    AtLeast = known?.Height ?? Height.Genesis,
-                    Doubtful = doubtful,
-                });
+            case SyncInput.FetchState(var atLeast, var doubtful) when IsIdle:
+                _downloader.Begin(new Survey(_offers, Height.Genesis) { IsForState = true, AtLeast = atLeast, Doubtful = doubtful });
                 break;
             case SyncInput.BlocksTaken when _delivering is { } descent:
                 Deliver(descent);

@@ -7,9 +7,9 @@ internal abstract record SyncInput
     public sealed record FetchBlocks(Effect.FetchBlocks Wanted) : SyncInput;
 
     /// <summary>The executor lacks the state below the stored blocks, and needs a snapshot. It repeats the request, too.</summary>
-    /// <param name="AtLeast">The oldest checkpoint that would help; null for any.</param>
+    /// <param name="AtLeast">The height of the oldest checkpoint that would help.</param>
     /// <param name="Doubtful">The blocks whose checkpoints the executor would refuse.</param>
-    public sealed record FetchState(CheckpointCertificate? AtLeast = null, DoubtfulBlocks? Doubtful = null) : SyncInput;
+    public sealed record FetchState(Height AtLeast = default, DoubtfulBlocks? Doubtful = null) : SyncInput;
 
     /// <summary>The protocol has handled the last <see cref="ReplicaEvent.BlocksFetched"/>.</summary>
     public sealed record BlocksTaken : SyncInput;

@@ -10,17 +10,14 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
     private readonly ChainPoller _poller = new(client) { Topic = PageRequest.Topic };
     private PageRequest _next = next;
 
-    /// <summary>The last change before the next page; null if the reader starts at a height and has not read a change yet.</summary>
-    public ChangePosition? Position => _next.After < 0 ? null : new ChangePosition(_next.After, _next.History ?? 0);
+    /// <summary>The last change before the next page.</summary>
+    public ChangePosition Position => new(_next.After, _next.History ?? 0);
 
     /// <summary>Whether the next page is available without a new block.</summary>
     public bool HasMore { get; private set; }
 
     public static ChangeReader After(IHotStuffClient client, ChangePosition position) =>
         new(client, new PageRequest(position.Number, 0, 0, position.History));
-
-    public static ChangeReader From(IHotStuffClient client, Height height) =>
-        new(client, new PageRequest(PageRequest.None, height.Number, 0, History: 0));
 
     /// <summary>Returns a reader after the position, or from now on. Throws if the change feed cannot be read from there.</summary>
     public static async Task<ChangeReader> OpenAsync(IHotStuffClient client, ChangePosition? after, CancellationToken cancellation)
@@ -44,9 +41,7 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
     {
         var request = new PageRequest(PageRequest.Last, height.Next.Number, 0, History: 0);
         var last = (await client.QueryAsync(request.Write(), height, cancellation)).Result;
-        return last.Span is [(byte)AnswerKind.NotUnderstood]
-            ? From(client, height.Next)
-            : After(client, PageOf(last, request).Changes is [var change] ? change.Position : default);
+        return After(client, PageOf(last, request).Changes is [var change] ? change.Position : default);
     }
 
     /// <summary>Returns an independent reader with the same next change.</summary>
@@ -78,7 +73,7 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
 
             (var changes, HasMore) = PageOf(answer, _next);
             // A reader can start ahead of the replicas' height. Then it has the changes that they push, or some of them.
-            if (_poller.IsPushed && !_next.StartsWith(changes[0]))
+            if (_poller.IsPushed && changes[0].Number != _next.After + 1)
             {
                 HasMore = true;
             }
@@ -167,9 +162,6 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
     /// <summary>Repeats a request whose response is not final.</summary>
     private async Task<ReadOnlyMemory<byte>> SettleAsync(ReadOnlyMemory<byte> answer, PageRequest request, CancellationToken cancellation)
     {
-        // Replicas of version 0.2.0 cannot check a position.
-        if (answer.Span is [(byte)AnswerKind.NotUnderstood])
-            return (await client.QueryAsync((request with { History = null }).Write(), new Height(request.UpTo), cancellation)).Result;
         if (answer.Span is not [(byte)AnswerKind.NoSuchChange])
             return answer;
         // The replicas that responded may only be behind. Those that have executed a new command are not.

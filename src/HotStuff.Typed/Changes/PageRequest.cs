@@ -9,9 +9,7 @@ namespace HotStuff.Typed;
 /// <param name="After">The last change number that the subscriber has, <see cref="None"/> or <see cref="Last"/>.</param>
 /// <param name="From">The lowest height.</param>
 /// <param name="UpTo">The highest height.</param>
-/// <param name="History">
-/// The <see cref="ChangePosition.History"/> of that change. Null for replicas of version 0.2.0, which cannot check a position.
-/// </param>
+/// <param name="History">The <see cref="ChangePosition.History"/> of that change; null to skip the check of the position.</param>
 internal readonly record struct PageRequest(long After, long From, long UpTo, long? History = null)
 {
     /// <summary>Starts at the height <see cref="From"/>.</summary>
@@ -34,8 +32,6 @@ internal readonly record struct PageRequest(long After, long From, long UpTo, lo
         var reader = new CanonicalReader(body);
         return new PageRequest(reader.Int64(), reader.Int64(), reader.Int64(), body.Length > Bytes ? reader.Int64() : null);
     }
-
-    public bool StartsWith(Change change) => After < 0 ? change.Height.Number >= From : change.Number == After + 1;
 
     public byte[] Write()
     {

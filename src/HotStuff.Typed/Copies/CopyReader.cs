@@ -9,9 +9,6 @@ namespace HotStuff.Typed;
 /// </summary>
 internal sealed class CopyReader(IHotStuffClient client, CopyPosition start)
 {
-    // During an upgrade, old replicas may respond first although f+1 others can list rows.
-    private const int MaxNotUnderstood = 6;
-
     private static readonly Backoff Pauses = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(1));
 
     private ChangeReader _feed = ChangeReader.After(client, start.Change);
@@ -20,7 +17,6 @@ internal sealed class CopyReader(IHotStuffClient client, CopyPosition start)
 
     // The height up to which the feed is read before more rows are listed; null if a recent one is needed.
     private Height? _height;
-    private int _notUnderstood;
 
     /// <summary>Returns the next update. It waits for it, also during outages and migrations.</summary>
     public async Task<CopyUpdate> NextAsync(CancellationToken cancellation)
@@ -31,7 +27,7 @@ internal sealed class CopyReader(IHotStuffClient client, CopyPosition start)
             {
                 if (await TryReadAsync(cancellation) is { } rows)
                 {
-                    var update = new CopyUpdate(new CopyPosition(_feed.Position!.Value, _listedUpTo), rows, _resetReason);
+                    var update = new CopyUpdate(new CopyPosition(_feed.Position, _listedUpTo), rows, _resetReason);
                     _resetReason = null;
                     return update;
                 }
@@ -49,9 +45,6 @@ internal sealed class CopyReader(IHotStuffClient client, CopyPosition start)
             await Task.Delay(pause, ClientCapabilities.Of(client).Runtime.Time, cancellation);
         }
     }
-
-    private static HotStuffClientException TooOld() =>
-        new(ClientFailure.WrongVersion, "the replicas cannot list rows: upgrade them to a version later than 0.5.0");
 
     /// <summary>Null if the reader must try again at a recent height.</summary>
     private async Task<List<RowChange>?> TryReadAsync(CancellationToken cancellation)
@@ -74,17 +67,15 @@ internal sealed class CopyReader(IHotStuffClient client, CopyPosition start)
 
     private async Task<List<RowChange>?> TryListAsync(byte[] afterKey, Height height, CancellationToken cancellation)
     {
-        var request = new RowsRequest(_feed.Position ?? throw TooOld(), afterKey);
+        var request = new RowsRequest(_feed.Position, afterKey);
         var answer = (await client.QueryAsync(request.Write(), height, cancellation)).Result;
         switch (answer.Span)
         {
             case [(byte)AnswerKind.Answer, .. var page] when RowPages.TryRead(page) is { } read:
-                (_listedUpTo, _notUnderstood) = (read.LastKey, 0);
+                _listedUpTo = read.LastKey;
                 return read.Rows;
             case [(byte)AnswerKind.Gone or (byte)AnswerKind.Migrating]:
                 return null;
-            case [(byte)AnswerKind.NotUnderstood]:
-                return ++_notUnderstood < MaxNotUnderstood ? null : throw TooOld();
             case [(byte)AnswerKind.Denied, .. var denial]:
                 throw new HotStuffClientException(
                     ClientFailure.Denied, $"{_resetReason ?? "the copy is incomplete"}, and {Encoding.UTF8.GetString(denial)}");

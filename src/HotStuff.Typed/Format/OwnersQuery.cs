@@ -25,11 +25,7 @@ internal static class OwnersQuery
         return [(byte)AnswerKind.Answer, .. json.ToArray()];
     }
 
-    public static ChainOwner[] Read(ReadOnlySpan<byte> answer) => answer switch
-    {
-        [(byte)AnswerKind.Answer, (byte)'[', ..] => TypedJson.ReadLeniently<ChainOwner[]>(answer[1..]),
-        [(byte)AnswerKind.NotUnderstood or (byte)AnswerKind.Migrating] =>
-            throw Responses.Refusal(RefusalKind.NotUnderstood, "the replicas cannot list the owners: upgrade them to 0.5.0 or later"),
-        _ => throw Responses.NotTyped(),
-    };
+    public static ChainOwner[] Read(ReadOnlySpan<byte> answer) => answer is [(byte)AnswerKind.Answer, (byte)'[', ..]
+        ? TypedJson.ReadLeniently<ChainOwner[]>(answer[1..])
+        : throw Responses.NotTyped();
 }

@@ -120,7 +120,7 @@ internal static class RecordTypes
 
     private static string? LostField(Type type, List<JsonPropertyInfo> members)
     {
-        // Programs for 0.4.0 may store this type. Its owner's name is not part of its value.
+        // Stored rows may have this type. Its owner's name is not part of its value.
         if (type == typeof(ChangeCaller))
             return null;
         // The compiler names the field of a property <Name>k__BackingField.

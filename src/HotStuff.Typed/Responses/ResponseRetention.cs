@@ -31,7 +31,7 @@ internal sealed class ResponseRetention(IServiceRules rules, MachineState state)
 
     /// <summary>
     /// Covers the retentions since the last call. Programs that disagree have the same results and rows, so otherwise only the next
-    /// checkpoint would show it. It is 0 for the default, which replicas of 0.5.0 have.
+    /// checkpoint would show it. It is 0 for the default.
     /// </summary>
     public uint TakeChecksum() => Interlocked.Exchange(ref _checksum, 0);
 

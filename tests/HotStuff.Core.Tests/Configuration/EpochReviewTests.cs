@@ -129,17 +129,6 @@ public sealed class EpochReviewTests
             line => line.StartsWith("warning: ", StringComparison.Ordinal) && line.Contains(one.Warning, StringComparison.Ordinal)));
     }
 
-    [Theory]
-    [InlineData(false, "0.3.0")]
-    [InlineData(true, "0.4.0")]
-    public void The_first_salvage_of_an_older_chain_says_which_binaries_cannot_follow_it(bool isRestore, string version)
-    {
-        var old = Current with { Limits = Current.Limits with { TypedFormat = 2 } };
-        var next = Next with { Salvage = SomeSalvage, Limits = old.Limits with { History = 1, HistoryId = isRestore ? Digest.Of([1]) : default } };
-
-        Assert.Contains(EpochReview.Changes(old, next), line => line.Contains($"clients up to version {version}", StringComparison.Ordinal));
-    }
-
     [Fact]
     public void Raising_the_typed_format_is_a_warning() => Assert.Contains(
         EpochReview.Changes(Current with { Limits = Current.Limits with { TypedFormat = 1 } }, Next),

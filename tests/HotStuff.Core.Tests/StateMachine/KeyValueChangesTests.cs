@@ -50,6 +50,10 @@ public sealed class KeyValueChangesTests
         Assert.Equal([(byte)KeyValueStatus.BadCommand], Apply(1, Query("a", 0, 1)));
 
     [Fact]
+    public void A_topic_has_the_bytes_that_every_replica_reads() =>
+        Assert.Equal("07" + new string('0', 40) + "61", Convert.ToHexString(ChangesQuery.TopicOf([(byte)'a'])));
+
+    [Fact]
     public void A_client_watches_only_within_its_scope()
     {
         var grant = ClientGrant.Create(

@@ -59,7 +59,7 @@ public sealed class CleanStopTests : IDisposable
         byte[] Changes()
         {
             var page = new System.Buffers.ArrayBufferWriter<byte>();
-            replica.State.Query(new ChangesQuery([], new ChangePlace(1, 80), Blocks, Last: default(ChangedBlock)).Write(), page);
+            replica.State.Query(new ChangesQuery([], new ChangePlace(1, 80), Blocks).Write(), page);
             return page.WrittenSpan.ToArray();
         }
     }

@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Sync.Tests;
 
 public sealed class CatchUpRepeatTests
@@ -52,20 +50,5 @@ public sealed class CatchUpRepeatTests
         Array.ForEach(run.Peers, peer => peer.Delay = () => run.Now < 60 * Second ? TimeSpan.FromDays(1) : CatchUpRun.RoundTrip);
 
         Assert.InRange(run.Fetch(head: 5), 60 * Second, (60.1 * Second) + CatchUpRun.Timeout);
-    }
-
-    [Fact]
-    public void A_server_recognizes_a_repeated_request_only_while_its_response_is_queued()
-    {
-        var (queued, peer, backlog) = (new QueuedResponses(), new ReplicaId(1), new SendBacklog { Bytes = 1, Age = Second });
-        queued.Add(peer, Pages(7) with { Id = 5 }, responseBytes: 100_000, now: Second);
-
-        Assert.True(queued.Contains(peer, Pages(7), 2 * Second, backlog));
-        Assert.False(queued.Contains(peer, Pages(7), 3 * Second, backlog));
-        Assert.False(queued.Contains(peer, Pages(7), Second, backlog: default));
-        Assert.False(queued.Contains(peer, Pages(8), 2 * Second, backlog));
-        Assert.False(queued.Contains(new ReplicaId(2), Pages(7), 2 * Second, backlog));
-
-        static SyncRequest Pages(byte run) => new SyncRequest.Pages(Snapshot: default, new[] { run });
     }
 }

@@ -143,18 +143,6 @@ public abstract class EpochTests(bool isSigned)
     }
 
     [Fact]
-    public async Task A_replica_that_looks_like_format_1_blocks_epochs_only_on_a_chain_that_format_1_can_open()
-    {
-        // The fake replicas exchange no addresses, which is how a client recognizes format 1.
-        await using var cluster = await FakeCluster.StartAsync(isSigned: isSigned);
-
-        var status = await HotStuffClient.AskStatusAsync(
-            new ClientOptions { Genesis = cluster.Genesis }, includeDigest: false, TimeSpan.FromSeconds(20)).Soon();
-
-        Assert.Equal(isSigned, status.WhyNoEpoch is null);
-    }
-
-    [Fact]
     public async Task A_new_member_of_a_pending_epoch_reports_how_far_it_has_followed()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: isSigned);
@@ -190,5 +178,23 @@ public abstract class EpochTests(bool isSigned)
         Assert.Equal([true, true, true, false], answers.Select(answer => answer.IsReached));
         Assert.Equal(["2 approvals are missing", null, null], answers.Take(3).Select(answer => answer.Problem));
         Assert.NotNull(answers[3].Problem);
+    }
+
+    [Fact]
+    public async Task The_responses_of_0_6_0_to_a_proposal_get_the_codes_that_they_lack()
+    {
+        await using var cluster = await FakeCluster.StartAsync(isSigned: isSigned);
+        var first = EpochChain.Of(cluster.Genesis).Latest;
+        var next = NextEpoch.Draft(first, stateMachineVersion: 2).Approve(cluster.SignerOf(cluster.Genesis.Validators[1]));
+        cluster[0].OnProposed = _ => new($"{next.Problem(first)}; r0 cannot load its new keys: the .next file", Obstacles.None);
+        cluster[1].OnProposed = _ => new("r4 must follow the chain first: start with this file", Obstacles.None);
+        cluster[2].OnProposed = _ => new("the change was withdrawn: draft a different one", Obstacles.None);
+        cluster[3].OnProposed = _ => new("r4 must follow the chain first", Obstacles.NewKeys);
+
+        var answers = await HotStuffClient.ProposeEpochAsync(new() { Genesis = cluster.Genesis }, next, TimeSpan.FromSeconds(20)).Soon();
+
+        Assert.Equal(
+            [Obstacles.Approvals | Obstacles.NewKeys, Obstacles.NewValidators, Obstacles.Declined, Obstacles.NewKeys],
+            answers.Select(answer => answer.Obstacles));
     }
 }

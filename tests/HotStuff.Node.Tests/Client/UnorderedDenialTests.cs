@@ -40,6 +40,6 @@ public sealed class UnorderedDenialTests
     }
 
     [Fact]
-    public void A_denial_is_not_exempt_from_signing_although_older_clients_read_it_as_a_postponement() =>
+    public void A_denial_is_not_exempt_from_signing_whatever_its_reason() =>
         Assert.False(new Rejected { Reason = Rejected.Types.Reason.Overloaded, Rights = new LackingRights() }.IsPostponement());
 }

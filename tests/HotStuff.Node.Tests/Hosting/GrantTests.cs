@@ -271,7 +271,7 @@ public sealed class GrantTests : IDisposable
         IOperatedNode node = host.Services.GetRequiredService<ReplicaService>().Replica!.Node;
         using var signer = ReplicaKeyFile.Load(_chain.KeyFile(0), _chain.Genesis);
         var limits = node.Configuration.Limits with { Authorities = new([$"{successor}"]) };
-        Assert.Null(node.Propose(NextEpoch.Draft(node.Configuration, limits: limits).Approve(signer)));
+        Assert.Null(((IEpochNode)node).Propose(NextEpoch.Draft(node.Configuration, limits: limits).Approve(signer)));
     }
 
     private ClientGrant WriteGrant(int days, ClientKey? authority = null, ChainId? chain = null)

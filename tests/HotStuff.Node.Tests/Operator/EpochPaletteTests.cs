@@ -211,16 +211,6 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     }
 
     [Fact]
-    public async Task No_epoch_is_proposed_while_more_than_f_replicas_run_a_binary_without_epochs()
-    {
-        Save(Approve(Draft("chained"), 0, 1, 2));
-        Node.Others = new ChainStatus(Current, [Node.Status]) { WithoutEpochs = [new(2), new(3)] };
-
-        Assert.Equal("the binary of r2, r3 does not support epochs: upgrade it first", await ProblemAsync("epoch submit epoch-1.json"));
-        Assert.Empty(Node.Done);
-    }
-
-    [Fact]
     public async Task New_replicas_may_follow_once_more_than_f_current_ones_have_approved()
     {
         var next = Replace(new ReplicaId(3));

@@ -157,7 +157,7 @@ internal sealed class FakeNode : IEpochNode, IEpochReplicas, IAsyncDisposable
     public (NextEpoch Approved, string? NewKeyFile) Approve(NextEpoch next, string file) =>
         (next.Approve(Keys[Self.Index].CreateSigner()), NewKeyFile);
 
-    public string? Propose(NextEpoch next)
+    public Objection? Propose(NextEpoch next)
     {
         _done.Add($"propose {next.Configuration.Epoch.Number}");
         return ProposalProblem;

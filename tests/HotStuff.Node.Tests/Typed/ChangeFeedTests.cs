@@ -90,9 +90,9 @@ public sealed class ChangeFeedTests
     }
 
     [Fact]
-    public async Task A_subscriber_reads_from_replicas_that_cannot_check_positions()
+    public async Task A_subscriber_resumes_on_a_chain_of_typed_format_1()
     {
-        var client = new Switchable((await ShopAsync(changes: 3, format: 1)).Client) { HasOldReplicas = true };
+        var client = (await ShopAsync(changes: 3, format: 1)).Client;
 
         Assert.Equal([2, 3], await new TypedClient(client).ChangesAsync(after: 1).Take(2).Select(one => one.Number).ToListAsync().Soon());
     }

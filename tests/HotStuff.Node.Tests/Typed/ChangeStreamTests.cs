@@ -11,12 +11,10 @@ public sealed class ChangeStreamTests
     private readonly InMemoryClient _chain = new(new Old.Shop());
     private readonly ManualTime _time = new();
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Streams_from_the_past_and_from_now_get_each_change_once_and_in_order(bool hasOldReplicas)
+    [Fact]
+    public async Task Streams_from_the_past_and_from_now_get_each_change_once_and_in_order()
     {
-        await using var host = await WebHost.StartAsync(new Switchable(_chain) { HasOldReplicas = hasOldReplicas });
+        await using var host = await WebHost.StartAsync(_chain);
         await StockAsync(3);
         using var fromNow = await Events.OpenAsync(host, lastEventId: "");
         using var fromPast = await Events.OpenAsync(host, await PositionAsync(1));

@@ -203,17 +203,14 @@ public sealed class CopyTests
         Assert.Equal(ClientFailure.Denied, (await Assert.ThrowsAsync<HotStuffClientException>(() => listing)).Reason);
     }
 
-    [Theory]
-    [InlineData(1, false, "raise the chain's typed format")]
-    [InlineData(2, true, "upgrade them")]
-    public async Task An_old_chain_says_what_it_needs(int format, bool hasOldReplicas, string advice)
+    [Fact]
+    public async Task An_old_chain_says_what_it_needs()
     {
-        _chain.TypedFormat = format;
+        _chain.TypedFormat = 1;
 
-        var failure = await Assert.ThrowsAsync<HotStuffClientException>(() =>
-            _copy.FollowAsync(new Switchable(_chain) { HasOldReplicas = hasOldReplicas }, _ => true));
+        var failure = await Assert.ThrowsAsync<HotStuffClientException>(() => _copy.FollowAsync(new Switchable(_chain), _ => true));
 
-        Assert.Contains(advice, failure.Message, StringComparison.Ordinal);
+        Assert.Contains("raise the chain's typed format", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -76,25 +76,6 @@ public sealed class ExportTests
     }
 
     [Fact]
-    public void A_rehearsal_that_skips_a_read_matches_one_that_runs_it()
-    {
-        var (isSame, verdict) = Transcript.Compare(Rehearse(skipsReads: false), Rehearse(skipsReads: true));
-
-        Assert.True(isSame, verdict);
-
-        static string[] Rehearse(bool skipsReads)
-        {
-            using var lines = new StringWriter(System.Globalization.CultureInfo.InvariantCulture);
-            var chain = new ClubChain(new Club(), format: 4) { State = { Guard = { SkipsReadsOf = _ => skipsReads } } };
-            var transcript = new Transcript(lines, chain.Machine);
-            transcript.Begin(chain.State);
-            chain.Run(Envelope.Tick, ClubChain.QueryOf(new Ask()));
-            transcript.End(chain.State.Height, chain.State.Digest());
-            return lines.ToString().Split(lines.NewLine);
-        }
-    }
-
-    [Fact]
     public void A_skipped_read_still_has_a_line()
     {
         var chain = new ClubChain(new Club(), format: 4) { State = { Guard = { SkipsReadsOf = _ => true } } };

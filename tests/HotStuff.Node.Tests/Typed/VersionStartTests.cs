@@ -232,23 +232,6 @@ public sealed class VersionStartTests
             EpochReview.Changes(current.Terms, next.Terms).Any(line => line.Contains("indexes in one block", StringComparison.Ordinal)));
     }
 
-    [Theory]
-    [InlineData(3, "0.2.0-alpha", "0.4.0")]
-    [InlineData(4, "0.2.0-alpha", "0.5.0-alpha.0.1")]
-    [InlineData(4, "0.4.0-alpha.0.1", "0.40.0")]
-    [InlineData(5, "0.6.0+34d047e4", "0.7.0")]
-    public void A_typed_format_is_not_submitted_to_replicas_that_lack_it(int format, string tooOld, string recent)
-    {
-        var current = FirstEpoch(format - 1);
-        var next = NextEpoch.Draft(current, limits: current.Limits with { TypedFormat = format }).Configuration;
-        string? ObjectionOf(string version) => new EpochReadiness(
-            new ChainStatus(current, [new() { Replica = default, View = default, Leader = default, Committed = default, Executed = default, Version = version }]),
-            next).WhyItWouldStop;
-
-        Assert.StartsWith($"the binary of r0 does not support typed format {format}", ObjectionOf(tooOld), StringComparison.Ordinal);
-        Assert.Null(ObjectionOf(recent));
-    }
-
     [Fact]
     [Trait("Run", "long")]
     public async Task A_rehearsal_reports_the_cost_or_failure_of_the_next_version_which_then_begins_on_disk()

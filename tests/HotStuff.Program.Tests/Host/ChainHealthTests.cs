@@ -123,7 +123,7 @@ public sealed class ChainHealthTests
 
     [Fact]
     public void Every_problem_halts_the_chain_if_more_than_f_report_it_and_none_does_if_f_report_it() =>
-        Assert.All(Enum.GetValues<ReplicaCondition>().Except([Unreported, Ready, NoAnswer, NoProgress]).Append((ReplicaCondition)999), problem =>
+        Assert.All(Enum.GetValues<ReplicaCondition>().Except([Ready, NoAnswer, NoProgress]).Append((ReplicaCondition)999), problem =>
         {
             Assert.StartsWith("the chain is halted", Of(Good, Good, Says(problem), Says(problem)).Failure(), StringComparison.Ordinal);
             Assert.Equal(ChainVerdict.Degraded, Of(Good, Good, Good, Says(problem)).Verdict);
@@ -140,24 +140,6 @@ public sealed class ChainHealthTests
         Assert.Equal(ChainVerdict.Unknown, Of(Good, Good, null, null).Verdict);
         Assert.Equal(ChainVerdict.Halted, Of(Says(TooFewPeers), Good, null, null).Verdict);
         Assert.NotNull(Of(Good, Good, Says(NoAnswer), Says(NoAnswer)).Failure());
-    }
-
-    [Fact]
-    public void Replicas_that_report_no_condition_are_judged_by_the_rest_of_their_status()
-    {
-        Assert.Equal(Ready, Inferred(new() { PeersProven = 2 }));
-        Assert.Equal(TooFewPeers, Inferred(new() { PeersProven = 1 }));
-        Assert.Equal(Recovering, Inferred(new() { PeersProven = 3, Remembering = true }));
-        Assert.Equal(LostVotes, Inferred(new() { PeersProven = 3, Floor = 7 }));
-        Assert.Equal(AwaitsSalvage, Inferred(new() { PeersProven = 3, Floor = (ulong)Salvage.FirstView.Number }));
-        Assert.Equal(Behind, Inferred(new() { PeersProven = 3, CommittedHeight = ulong.MaxValue }));
-
-        static ReplicaCondition Inferred(StatusReply reply)
-        {
-            var health = Of(Good, Good, Good, reply);
-            Assert.StartsWith("  r3 (gamma): a version before 0.4.0", health.Lines().Last(), StringComparison.Ordinal);
-            return ChainHealth.ConditionOf(health.Chain.Replicas[3], health.Chain);
-        }
     }
 
     [Fact]

@@ -72,7 +72,7 @@ public sealed class HungServiceTests : IAsyncLifetime
         Assert.Single(Log.Split('\n'), line => line.Contains("exiting, because the query PreviewRounding of alpha", StringComparison.Ordinal));
 
         await DownAsync();
-        Assert.Matches("the query PreviewInterest of alpha .* the stack overflowed.*--skip-reads", (await RehearseAsync(program, program)).Error);
+        Assert.Matches("the query PreviewInterest of alpha .*--skip-reads.*Stack overflow", (await RehearseAsync(program, program)).Error);
         (await RehearseAsync(program, program, "--skip-reads")).Succeeded();
     }
 

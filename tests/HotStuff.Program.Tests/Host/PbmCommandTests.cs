@@ -49,14 +49,6 @@ public sealed class PbmCommandTests
     }
 
     [Fact]
-    public void An_old_operators_folder_never_selects_another_machine_by_itself()
-    {
-        Assert.Equal(("127.0.0.1", 9110), PbmCommand.WithoutNodeAddress(("r0", 400), hasTrustOption: true));
-        Assert.Equal(("127.0.0.1", 400), PbmCommand.WithoutNodeAddress(("127.0.0.1", 400), hasTrustOption: false));
-        Assert.Throws<ProblemException>(() => PbmCommand.WithoutNodeAddress(("r0", 400), hasTrustOption: false));
-    }
-
-    [Fact]
     public void One_lying_replica_cannot_choose_the_leader_that_gets_a_command()
     {
         var (victim, leader, committee) = (new ReplicaId(0), new ReplicaId(2), new Committee(default, default, 4));

@@ -34,10 +34,8 @@ public sealed class PidFileTests : IDisposable
         Assert.Equal(self.StartTime.ToUniversalTime(), started.UtcDateTime, TimeSpan.FromSeconds(2));
     }
 
-    [PlatformTheory(Needs.Linux)]
-    [InlineData("")]
-    [InlineData(" 6f2a1c9e-0000-4000-8000-2b1d5e7f9a3c/1234567")]
-    public void A_replica_is_found_by_pid_files_of_data_formats_1_and_2_also_after_a_clock_change(string birth)
+    [PlatformFact(Needs.Linux)]
+    public void A_replica_is_found_by_its_pid_file_also_after_a_clock_change()
     {
         // Like a replica, the process has its key file on its command line.
         string[] arguments = ["-c", "read line", "replica", _directory.File("replica-0.key")];
@@ -48,7 +46,7 @@ public sealed class PidFileTests : IDisposable
 
         foreach (var set in (int[])[0, 5, -3600])
         {
-            File.WriteAllText(path, string.Create(CultureInfo.InvariantCulture, $"{replica.Id} {started.AddSeconds(set):O}{birth}\n"));
+            File.WriteAllText(path, string.Create(CultureInfo.InvariantCulture, $"{replica.Id} {started.AddSeconds(set):O}\n"));
             using var found = PidFile.FindRunning(path);
             Assert.Equal(replica.Id, found?.Id);
         }

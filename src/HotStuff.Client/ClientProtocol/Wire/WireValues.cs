@@ -10,6 +10,9 @@ namespace HotStuff.ClientProtocol;
 /// <summary>Wire conversion of values. Invalid input yields null, never an exception.</summary>
 internal static class WireValues
 {
+    // Replicas of 0.6.0 do not report their latest typed format.
+    private const int TypedFormatOfEveryReplica = 4;
+
     public static ByteString ToWire(ChainId chain) => UnsafeByteOperations.UnsafeWrap(chain.Hash.ToArray());
 
     public static ByteString ToWire(Digest digest) => UnsafeByteOperations.UnsafeWrap(digest.ToArray());
@@ -110,6 +113,7 @@ internal static class WireValues
         StateDigest = status.StateDigest is { } digest ? UnsafeByteOperations.UnsafeWrap(digest.ToArray()) : ByteString.Empty,
         Version = status.Version,
         RulesVersion = (uint)(status.RulesVersion ?? 0),
+        LatestTypedFormat = (uint)status.LatestTypedFormat,
         PendingEpoch = status.PendingEpoch ?? "",
         DroppedDraft = status.DroppedDraft is { } draft ? UnsafeByteOperations.UnsafeWrap(draft.ToArray()) : ByteString.Empty,
         UptimeMs = (ulong)status.Uptime.TotalMilliseconds,
@@ -168,6 +172,7 @@ internal static class WireValues
         StateDigest = Digest(reply.StateDigest),
         Version = IsVersion(reply.Version) ? reply.Version : "invalid",
         RulesVersion = reply.RulesVersion == 0 ? null : Small(reply.RulesVersion),
+        LatestTypedFormat = Math.Max(Small(reply.LatestTypedFormat), TypedFormatOfEveryReplica),
         PendingEpoch = reply.PendingEpoch.Length == 0 ? null : reply.PendingEpoch,
         DroppedDraft = Digest(reply.DroppedDraft),
         Uptime = Duration(reply.UptimeMs, TimeSpan.TicksPerMillisecond),

@@ -93,7 +93,7 @@ namespace HotStuff.ClientProtocol {
             "CgZoZWlnaHQYBCABKAQSDAoEcGFnZRgFIAEoDBIPCgdzZXNzaW9uGAYgASgM",
             "EhIKCmhpc3RvcnlfaWQYByABKAwibAoNU3RhdHVzUmVxdWVzdBIKCgJpZBgB",
             "IAEoBBIWCg5pbmNsdWRlX2RpZ2VzdBgCIAEoCBIYChBpbmNsdWRlX2V2aWRl",
-            "bmNlGAMgASgIEh0KFWluY2x1ZGVfcGVuZGluZ19lcG9jaBgKIAEoCCLqCAoL",
+            "bmNlGAMgASgIEh0KFWluY2x1ZGVfcGVuZGluZ19lcG9jaBgKIAEoCCKHCQoL",
             "U3RhdHVzUmVwbHkSCgoCaWQYASABKAQSDAoEdmlldxgCIAEoBBIOCgZsZWFk",
             "ZXIYAyABKA0SGAoQY29tbWl0dGVkX2hlaWdodBgEIAEoBBIXCg9leGVjdXRl",
             "ZF9oZWlnaHQYBSABKAQSEwoLbG9ja2VkX3ZpZXcYBiABKAQSFAoMaGlnaF9x",
@@ -113,26 +113,27 @@ namespace HotStuff.ClientProtocol {
             "ZBguIAEoBBIZChFjbGllbnRfYnl0ZXNfc2VudBgvIAEoBBIdChVjbGllbnRf",
             "Ynl0ZXNfcmVjZWl2ZWQYMCABKAQSDwoHZmx1c2hlcxgxIAEoBBIVCg1ydWxl",
             "c192ZXJzaW9uGDcgASgNEhUKDXBlbmRpbmdfZXBvY2gYOCABKAkSFQoNZHJv",
-            "cHBlZF9kcmFmdBg5IAEoDBINCgVlcG9jaBg8IAEoBBIUCgxvbmx5X2ZvbGxv",
-            "d3MYPSABKAgSDQoFZmxvb3IYPiABKAQSGQoRaGlnaGVzdF9jZXJ0aWZpZWQY",
-            "PyABKAwSEwoLcmVtZW1iZXJpbmcYQCABKAgSEAoIc3RvcHBpbmcYQSABKAgS",
-            "EQoJY29uZGl0aW9uGEIgASgNEhQKDHNsb3dfbWVtYmVycxhDIAMoDRIQCghj",
-            "bG9ja19tcxhEIAEoBBIRCglodW5nX2tpbmQYRiABKA0SEQoJaHVuZ19uYW1l",
-            "GEcgASgJEhMKC2h1bmdfbWVtYmVyGEggASgJEhMKC2h1bmdfaGVpZ2h0GEkg",
-            "ASgEIhsKCkVwb2NoQmVnYW4SDQoFZXBvY2gYASABKAQiIQoQSGFuZG92ZXJz",
-            "UmVxdWVzdBINCgVzaW5jZRgBIAEoBCIcCglIYW5kb3ZlcnMSDwoHZW5jb2Rl",
-            "ZBgBIAMoDCI+CgxQcm9wb3NlRXBvY2gSCgoCaWQYASABKAQSDgoGY2hhbmdl",
-            "GAIgASgMEhIKCndpdGhkcmF3YWwYAyABKAwiLAoNRXBvY2hQcm9wb3NlZBIK",
-            "CgJpZBgBIAEoBBIPCgdwcm9ibGVtGAIgASgJIi0KDkFkZHJlc3NOb3RpY2Vz",
-            "EgoKAmlkGAEgASgEEg8KB2VuY29kZWQYAiADKAwi/QEKDUJhY2t1cFJlcXVl",
-            "c3QSMQoEa2luZBgBIAEoDjIjLmhvdHN0dWZmLmNsaWVudC5CYWNrdXBSZXF1",
-            "ZXN0LktpbmQSDwoHc3ViamVjdBgCIAEoDBIOCgZudW1iZXIYAyABKAQSEAoI",
-            "YXJndW1lbnQYBCABKAwihQEKBEtpbmQSDQoJQ0hBTExFTkdFEAASEAoMQVVU",
-            "SEVOVElDQVRFEAESDgoKQ0hFQ0tQT0lOVBACEgwKCE1BTklGRVNUEAMSCQoF",
-            "Q0hVTksQBBIJCgVQQUdFUxAFEgoKBkJMT0NLUxAGEg0KCUNPTVBMRVRFRBAH",
-            "Eg0KCUNIRUNLU1VNUxAIIi8KC0JhY2t1cFJlcGx5Eg0KBXBhcnRzGAEgAygM",
-            "EhEKCWlzX2RlbmllZBgCIAEoCEIaqgIXSG90U3R1ZmYuQ2xpZW50UHJvdG9j",
-            "b2xiBnByb3RvMw=="));
+            "cHBlZF9kcmFmdBg5IAEoDBIbChNsYXRlc3RfdHlwZWRfZm9ybWF0GDogASgN",
+            "Eg0KBWVwb2NoGDwgASgEEhQKDG9ubHlfZm9sbG93cxg9IAEoCBINCgVmbG9v",
+            "chg+IAEoBBIZChFoaWdoZXN0X2NlcnRpZmllZBg/IAEoDBITCgtyZW1lbWJl",
+            "cmluZxhAIAEoCBIQCghzdG9wcGluZxhBIAEoCBIRCgljb25kaXRpb24YQiAB",
+            "KA0SFAoMc2xvd19tZW1iZXJzGEMgAygNEhAKCGNsb2NrX21zGEQgASgEEhEK",
+            "CWh1bmdfa2luZBhGIAEoDRIRCglodW5nX25hbWUYRyABKAkSEwoLaHVuZ19t",
+            "ZW1iZXIYSCABKAkSEwoLaHVuZ19oZWlnaHQYSSABKAQiGwoKRXBvY2hCZWdh",
+            "bhINCgVlcG9jaBgBIAEoBCIhChBIYW5kb3ZlcnNSZXF1ZXN0Eg0KBXNpbmNl",
+            "GAEgASgEIhwKCUhhbmRvdmVycxIPCgdlbmNvZGVkGAEgAygMIj4KDFByb3Bv",
+            "c2VFcG9jaBIKCgJpZBgBIAEoBBIOCgZjaGFuZ2UYAiABKAwSEgoKd2l0aGRy",
+            "YXdhbBgDIAEoDCI/Cg1FcG9jaFByb3Bvc2VkEgoKAmlkGAEgASgEEg8KB3By",
+            "b2JsZW0YAiABKAkSEQoJb2JzdGFjbGVzGAMgASgNIi0KDkFkZHJlc3NOb3Rp",
+            "Y2VzEgoKAmlkGAEgASgEEg8KB2VuY29kZWQYAiADKAwi/QEKDUJhY2t1cFJl",
+            "cXVlc3QSMQoEa2luZBgBIAEoDjIjLmhvdHN0dWZmLmNsaWVudC5CYWNrdXBS",
+            "ZXF1ZXN0LktpbmQSDwoHc3ViamVjdBgCIAEoDBIOCgZudW1iZXIYAyABKAQS",
+            "EAoIYXJndW1lbnQYBCABKAwihQEKBEtpbmQSDQoJQ0hBTExFTkdFEAASEAoM",
+            "QVVUSEVOVElDQVRFEAESDgoKQ0hFQ0tQT0lOVBACEgwKCE1BTklGRVNUEAMS",
+            "CQoFQ0hVTksQBBIJCgVQQUdFUxAFEgoKBkJMT0NLUxAGEg0KCUNPTVBMRVRF",
+            "RBAHEg0KCUNIRUNLU1VNUxAIIi8KC0JhY2t1cFJlcGx5Eg0KBXBhcnRzGAEg",
+            "AygMEhEKCWlzX2RlbmllZBgCIAEoCEIaqgIXSG90U3R1ZmYuQ2xpZW50UHJv",
+            "dG9jb2xiBnByb3RvMw=="));
       descriptor = pbr::FileDescriptor.FromGeneratedCode(descriptorData,
           new pbr::FileDescriptor[] { },
           new pbr::GeneratedClrTypeInfo(null, null, new pbr::GeneratedClrTypeInfo[] {
@@ -160,12 +161,12 @@ namespace HotStuff.ClientProtocol {
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Push), global::HotStuff.ClientProtocol.Push.Parser, new[]{ "Id", "Page" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.PushedPage), global::HotStuff.ClientProtocol.PushedPage.Parser, new[]{ "Epoch", "Topic", "After", "Height", "Page", "Session", "HistoryId" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusRequest), global::HotStuff.ClientProtocol.StatusRequest.Parser, new[]{ "Id", "IncludeDigest", "IncludeEvidence", "IncludePendingEpoch" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusReply), global::HotStuff.ClientProtocol.StatusReply.Parser, new[]{ "Id", "View", "Leader", "CommittedHeight", "ExecutedHeight", "LockedView", "HighQcView", "PeersProven", "PendingCommands", "Timeouts", "Blocks", "CommandsExecuted", "Duplicates", "StateDigest", "Version", "UptimeMs", "CpuSeconds", "RssBytes", "OpsMembers", "CheckpointHeight", "OldestHeight", "BlocksFetched", "SnapshotsFetched", "EvidenceCount", "Evidence", "DivergedAt", "CpuUserSeconds", "RssPeakBytes", "GcPauseUs", "GcCount", "AllocatedBytes", "PeerBytesSent", "PeerBytesReceived", "ClientBytesSent", "ClientBytesReceived", "Flushes", "RulesVersion", "PendingEpoch", "DroppedDraft", "Epoch", "OnlyFollows", "Floor", "HighestCertified", "Remembering", "Stopping", "Condition", "SlowMembers", "ClockMs", "HungKind", "HungName", "HungMember", "HungHeight" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusReply), global::HotStuff.ClientProtocol.StatusReply.Parser, new[]{ "Id", "View", "Leader", "CommittedHeight", "ExecutedHeight", "LockedView", "HighQcView", "PeersProven", "PendingCommands", "Timeouts", "Blocks", "CommandsExecuted", "Duplicates", "StateDigest", "Version", "UptimeMs", "CpuSeconds", "RssBytes", "OpsMembers", "CheckpointHeight", "OldestHeight", "BlocksFetched", "SnapshotsFetched", "EvidenceCount", "Evidence", "DivergedAt", "CpuUserSeconds", "RssPeakBytes", "GcPauseUs", "GcCount", "AllocatedBytes", "PeerBytesSent", "PeerBytesReceived", "ClientBytesSent", "ClientBytesReceived", "Flushes", "RulesVersion", "PendingEpoch", "DroppedDraft", "LatestTypedFormat", "Epoch", "OnlyFollows", "Floor", "HighestCertified", "Remembering", "Stopping", "Condition", "SlowMembers", "ClockMs", "HungKind", "HungName", "HungMember", "HungHeight" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.EpochBegan), global::HotStuff.ClientProtocol.EpochBegan.Parser, new[]{ "Epoch" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.HandoversRequest), global::HotStuff.ClientProtocol.HandoversRequest.Parser, new[]{ "Since" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Handovers), global::HotStuff.ClientProtocol.Handovers.Parser, new[]{ "Encoded" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.ProposeEpoch), global::HotStuff.ClientProtocol.ProposeEpoch.Parser, new[]{ "Id", "Change", "Withdrawal" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.EpochProposed), global::HotStuff.ClientProtocol.EpochProposed.Parser, new[]{ "Id", "Problem" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.EpochProposed), global::HotStuff.ClientProtocol.EpochProposed.Parser, new[]{ "Id", "Problem", "Obstacles" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.AddressNotices), global::HotStuff.ClientProtocol.AddressNotices.Parser, new[]{ "Id", "Encoded" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.BackupRequest), global::HotStuff.ClientProtocol.BackupRequest.Parser, new[]{ "Kind", "Subject", "Number", "Argument" }, null, new[]{ typeof(global::HotStuff.ClientProtocol.BackupRequest.Types.Kind) }, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.BackupReply), global::HotStuff.ClientProtocol.BackupReply.Parser, new[]{ "Parts", "IsDenied" }, null, null, null, null)
@@ -4405,7 +4406,7 @@ namespace HotStuff.ClientProtocol {
     public const int RightsFieldNumber = 8;
     private global::HotStuff.ClientProtocol.LackingRights rights_;
     /// <summary>
-    /// if set, the message is signed, and the reason is only for clients that do not know this field
+    /// if set, the message is signed, and the reason does not count
     /// </summary>
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
@@ -8602,6 +8603,7 @@ namespace HotStuff.ClientProtocol {
       rulesVersion_ = other.rulesVersion_;
       pendingEpoch_ = other.pendingEpoch_;
       droppedDraft_ = other.droppedDraft_;
+      latestTypedFormat_ = other.latestTypedFormat_;
       epoch_ = other.epoch_;
       onlyFollows_ = other.onlyFollows_;
       floor_ = other.floor_;
@@ -9118,6 +9120,21 @@ namespace HotStuff.ClientProtocol {
       }
     }
 
+    /// <summary>Field number for the "latest_typed_format" field.</summary>
+    public const int LatestTypedFormatFieldNumber = 58;
+    private uint latestTypedFormat_;
+    /// <summary>
+    /// the latest typed format that the binary supports; 0 from 0.6.0, which supports 4
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public uint LatestTypedFormat {
+      get { return latestTypedFormat_; }
+      set {
+        latestTypedFormat_ = value;
+      }
+    }
+
     /// <summary>Field number for the "epoch" field.</summary>
     public const int EpochFieldNumber = 60;
     private ulong epoch_;
@@ -9212,7 +9229,7 @@ namespace HotStuff.ClientProtocol {
     public const int ConditionFieldNumber = 66;
     private uint condition_;
     /// <summary>
-    /// ReplicaCondition: 0 if not reported, 1 if the replica is ready, or else why it is not
+    /// ReplicaCondition: 1 if the replica is ready, or else why it is not
     /// </summary>
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
@@ -9357,6 +9374,7 @@ namespace HotStuff.ClientProtocol {
       if (RulesVersion != other.RulesVersion) return false;
       if (PendingEpoch != other.PendingEpoch) return false;
       if (DroppedDraft != other.DroppedDraft) return false;
+      if (LatestTypedFormat != other.LatestTypedFormat) return false;
       if (Epoch != other.Epoch) return false;
       if (OnlyFollows != other.OnlyFollows) return false;
       if (Floor != other.Floor) return false;
@@ -9416,6 +9434,7 @@ namespace HotStuff.ClientProtocol {
       if (RulesVersion != 0) hash ^= RulesVersion.GetHashCode();
       if (PendingEpoch.Length != 0) hash ^= PendingEpoch.GetHashCode();
       if (DroppedDraft.Length != 0) hash ^= DroppedDraft.GetHashCode();
+      if (LatestTypedFormat != 0) hash ^= LatestTypedFormat.GetHashCode();
       if (Epoch != 0UL) hash ^= Epoch.GetHashCode();
       if (OnlyFollows != false) hash ^= OnlyFollows.GetHashCode();
       if (Floor != 0UL) hash ^= Floor.GetHashCode();
@@ -9599,6 +9618,10 @@ namespace HotStuff.ClientProtocol {
       if (DroppedDraft.Length != 0) {
         output.WriteRawTag(202, 3);
         output.WriteBytes(DroppedDraft);
+      }
+      if (LatestTypedFormat != 0) {
+        output.WriteRawTag(208, 3);
+        output.WriteUInt32(LatestTypedFormat);
       }
       if (Epoch != 0UL) {
         output.WriteRawTag(224, 3);
@@ -9812,6 +9835,10 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(202, 3);
         output.WriteBytes(DroppedDraft);
       }
+      if (LatestTypedFormat != 0) {
+        output.WriteRawTag(208, 3);
+        output.WriteUInt32(LatestTypedFormat);
+      }
       if (Epoch != 0UL) {
         output.WriteRawTag(224, 3);
         output.WriteUInt64(Epoch);
@@ -9986,6 +10013,9 @@ namespace HotStuff.ClientProtocol {
       if (DroppedDraft.Length != 0) {
         size += 2 + pb::CodedOutputStream.ComputeBytesSize(DroppedDraft);
       }
+      if (LatestTypedFormat != 0) {
+        size += 2 + pb::CodedOutputStream.ComputeUInt32Size(LatestTypedFormat);
+      }
       if (Epoch != 0UL) {
         size += 2 + pb::CodedOutputStream.ComputeUInt64Size(Epoch);
       }
@@ -10149,6 +10179,9 @@ namespace HotStuff.ClientProtocol {
       }
       if (other.DroppedDraft.Length != 0) {
         DroppedDraft = other.DroppedDraft;
+      }
+      if (other.LatestTypedFormat != 0) {
+        LatestTypedFormat = other.LatestTypedFormat;
       }
       if (other.Epoch != 0UL) {
         Epoch = other.Epoch;
@@ -10360,6 +10393,10 @@ namespace HotStuff.ClientProtocol {
           }
           case 458: {
             DroppedDraft = input.ReadBytes();
+            break;
+          }
+          case 464: {
+            LatestTypedFormat = input.ReadUInt32();
             break;
           }
           case 480: {
@@ -10588,6 +10625,10 @@ namespace HotStuff.ClientProtocol {
           }
           case 458: {
             DroppedDraft = input.ReadBytes();
+            break;
+          }
+          case 464: {
+            LatestTypedFormat = input.ReadUInt32();
             break;
           }
           case 480: {
@@ -11570,6 +11611,7 @@ namespace HotStuff.ClientProtocol {
     public EpochProposed(EpochProposed other) : this() {
       id_ = other.id_;
       problem_ = other.problem_;
+      obstacles_ = other.obstacles_;
       _unknownFields = pb::UnknownFieldSet.Clone(other._unknownFields);
     }
 
@@ -11606,6 +11648,21 @@ namespace HotStuff.ClientProtocol {
       }
     }
 
+    /// <summary>Field number for the "obstacles" field.</summary>
+    public const int ObstaclesFieldNumber = 3;
+    private uint obstacles_;
+    /// <summary>
+    /// Obstacles: the problem as flags; 0 from 0.6.0
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public uint Obstacles {
+      get { return obstacles_; }
+      set {
+        obstacles_ = value;
+      }
+    }
+
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public override bool Equals(object other) {
@@ -11623,6 +11680,7 @@ namespace HotStuff.ClientProtocol {
       }
       if (Id != other.Id) return false;
       if (Problem != other.Problem) return false;
+      if (Obstacles != other.Obstacles) return false;
       return Equals(_unknownFields, other._unknownFields);
     }
 
@@ -11632,6 +11690,7 @@ namespace HotStuff.ClientProtocol {
       int hash = 1;
       if (Id != 0UL) hash ^= Id.GetHashCode();
       if (Problem.Length != 0) hash ^= Problem.GetHashCode();
+      if (Obstacles != 0) hash ^= Obstacles.GetHashCode();
       if (_unknownFields != null) {
         hash ^= _unknownFields.GetHashCode();
       }
@@ -11658,6 +11717,10 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(18);
         output.WriteString(Problem);
       }
+      if (Obstacles != 0) {
+        output.WriteRawTag(24);
+        output.WriteUInt32(Obstacles);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(output);
       }
@@ -11676,6 +11739,10 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(18);
         output.WriteString(Problem);
       }
+      if (Obstacles != 0) {
+        output.WriteRawTag(24);
+        output.WriteUInt32(Obstacles);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(ref output);
       }
@@ -11691,6 +11758,9 @@ namespace HotStuff.ClientProtocol {
       }
       if (Problem.Length != 0) {
         size += 1 + pb::CodedOutputStream.ComputeStringSize(Problem);
+      }
+      if (Obstacles != 0) {
+        size += 1 + pb::CodedOutputStream.ComputeUInt32Size(Obstacles);
       }
       if (_unknownFields != null) {
         size += _unknownFields.CalculateSize();
@@ -11709,6 +11779,9 @@ namespace HotStuff.ClientProtocol {
       }
       if (other.Problem.Length != 0) {
         Problem = other.Problem;
+      }
+      if (other.Obstacles != 0) {
+        Obstacles = other.Obstacles;
       }
       _unknownFields = pb::UnknownFieldSet.MergeFrom(_unknownFields, other._unknownFields);
     }
@@ -11737,6 +11810,10 @@ namespace HotStuff.ClientProtocol {
             Problem = input.ReadString();
             break;
           }
+          case 24: {
+            Obstacles = input.ReadUInt32();
+            break;
+          }
         }
       }
     #endif
@@ -11762,6 +11839,10 @@ namespace HotStuff.ClientProtocol {
           }
           case 18: {
             Problem = input.ReadString();
+            break;
+          }
+          case 24: {
+            Obstacles = input.ReadUInt32();
             break;
           }
         }
@@ -12595,4 +12676,4 @@ namespace HotStuff.ClientProtocol {
 }
 
 #endregion Designer generated code
-// fe72f65449c3ec2349e88df210296435545570525374aef8178866fc29548802 src/HotStuff.Client/ClientProtocol/proto/client.proto
+// 0a4396c8baeb4cbc50223c7af39193ebb3244b1c9933948fc3c5777c4106baa1 src/HotStuff.Client/ClientProtocol/proto/client.proto

@@ -20,9 +20,6 @@ internal static class ReplicaTls
     /// <summary>Bytes needed to detect TLS.</summary>
     public const int FirstBytes = 3;
 
-    /// <summary>How long a fallback to plaintext lasts before TLS is retried.</summary>
-    public static readonly TimeSpan PlainPeriod = TimeSpan.FromMinutes(1);
-
     private const SslProtocols Versions = SslProtocols.Tls12 | SslProtocols.Tls13;
 
     /// <summary>Detects a TLS handshake record of version 3.x. Read as a frame length, these bytes would exceed any first frame.</summary>
@@ -35,17 +32,9 @@ internal static class ReplicaTls
         return remote is not null && (IPAddress.IsLoopback(remote) || remote.Equals(local));
     }
 
-    public static string WhyNot(AuthenticationException problem)
-    {
-        var why = problem.GetBaseException().Message;
-        return OperatingSystem.IsMacOS() || (OperatingSystem.IsWindows() && !OperatingSystem.IsWindowsVersionAtLeast(10, 0, 20348))
-            ? $"{why} (replicas of 0.1.1 require TLS 1.3, which .NET does not support on this system; see docs/reference/compatibility.md)"
-            : why;
-    }
-
     /// <summary>Starts TLS towards a replica. <paramref name="own"/> is null for a client.</summary>
     /// <exception cref="AuthenticationException">The certificate is rejected, or the TLS versions are incompatible.</exception>
-    /// <exception cref="IOException">The connection closed, perhaps because the peer lacks TLS.</exception>
+    /// <exception cref="IOException">The connection closed.</exception>
     public static Task<SslStream> ConnectAsync(
         Stream stream, CertificateCheck check, SslStreamCertificateContext? own, CancellationToken cancellation)
     {

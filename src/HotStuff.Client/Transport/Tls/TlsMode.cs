@@ -3,10 +3,7 @@ namespace HotStuff.Crypto;
 /// <summary>Selects the connections that use TLS.</summary>
 public enum TlsMode
 {
-    /// <summary>
-    /// Encrypts remote connections, and local ones at the peer's request. Chains with unsigned commands fall back to plaintext for peers
-    /// without TLS.
-    /// </summary>
+    /// <summary>Encrypts remote connections, and local ones at the peer's request.</summary>
     Auto,
 
     /// <summary>Encrypts all connections, including local ones, and rejects plaintext.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Google.Protobuf;
+using HotStuff.Client;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -7,7 +8,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster.Clients;
 
 /// <summary>Serves epoch handovers to clients and accepts their epoch proposals. Thread-safe.</summary>
-internal sealed class ClientEpochs(Func<EpochConfiguration> current, Func<EpochChain> known, Func<NextEpoch, string?> propose)
+internal sealed class ClientEpochs(Func<EpochConfiguration> current, Func<EpochChain> known, Func<NextEpoch, Objection?> propose)
 {
     private const string BreaksRule = "it breaks a rule for epochs";
 
@@ -49,7 +50,7 @@ internal sealed class ClientEpochs(Func<EpochConfiguration> current, Func<EpochC
 
     /// <summary>Handles a proposal. Approvals, which attackers lack, are checked before the expensive keys.</summary>
     /// <returns>Why the epoch cannot begin yet; null if the proposal was submitted.</returns>
-    public string? Propose(ReadOnlyMemory<byte> encoded)
+    public Objection? Propose(ReadOnlyMemory<byte> encoded)
     {
         if (CommandSegment.TryRead(ref encoded, int.MaxValue) is not { } change || !encoded.IsEmpty || !EpochChange.IsChange(change))
             return "it is not a valid proposal for an epoch";

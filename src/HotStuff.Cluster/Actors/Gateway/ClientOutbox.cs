@@ -110,19 +110,13 @@ internal sealed class ClientOutbox(
         TrySendRejected(segment, RejectReason.Expired, "the chain has passed the last height for these commands", TimeSpan.Zero);
 
     /// <summary>Tells the client why a batch is not ordered, and which state says so.</summary>
-    /// <remarks>
-    /// The reason is all that clients up to 0.3.0 understand. They must end a session that this batch would block. Otherwise they must try
-    /// another replica, because this one may not have executed their grant yet.
-    /// </remarks>
     public void RejectForRights(CommandSegment segment, RightsVerdict verdict)
     {
         charge(Price.OfRequest(segment.Encoded.Length));
-        var endsSession = verdict.HasValidGrant || verdict.Outcome == RightsOutcome.SessionExpired;
         TrySendSigned(FrameType.Rejected, new Rejected
         {
             FirstSequence = (ulong)segment.FirstSequence,
             Count = (uint)segment.Count,
-            Reason = endsSession ? Rejected.Types.Reason.Unknown : Rejected.Types.Reason.Overloaded,
             Text = verdict.Reason,
             RetryAfterMs = RightsRetryMs,
             Height = (ulong)verdict.Height.Number,

@@ -2,8 +2,7 @@ namespace HotStuff.Cluster.Clients;
 
 /// <summary>Limits the batches that a gateway orders although it expects them to be denied. Only the gateway actor uses it.</summary>
 /// <remarks>
-/// A few must be ordered: clients up to 0.3.0 learn of a denial only from a block, and operators find denials in the audit. Sessions and
-/// connections are free, so only addresses have shares.
+/// A few must be ordered, so that operators find denials in the audit. Sessions and connections are free, so only addresses have shares.
 /// </remarks>
 internal sealed class DenialBudget(TimeProvider time)
 {

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Akka.Actor;
@@ -32,11 +31,6 @@ internal sealed class ReplicaSecurity(
     TlsMode mode, ChainId chain, OwnCertificate own, IdentityCheck verify, Func<Address, ReplicaId?>? replicaAt, TimeProvider time)
     : Setup
 {
-    private readonly ConcurrentDictionary<Address, long> _plain = new();
-
-    /// <summary>Whether the chain may include binaries of version 0.1.0, which lack TLS.</summary>
-    public bool MayKnowNoTls { get; init; }
-
     /// <summary>Whether every peer, also one on this machine, needs a replica's key or the secret.</summary>
     public bool AdmitsMembersOnly { get; init; }
 
@@ -49,7 +43,7 @@ internal sealed class ReplicaSecurity(
     public async Task<SecuredConnection> SecureOutboundAsync(Socket socket, Address remote, CancellationToken cancellation)
     {
         var stream = new NetworkStream(socket, ownsSocket: true);
-        if (mode == TlsMode.Off || (mode == TlsMode.Auto && ((!AdmitsMembersOnly && IsOnThisMachine(socket)) || IsPlain(remote))))
+        if (mode == TlsMode.Off || (mode == TlsMode.Auto && !AdmitsMembersOnly && IsOnThisMachine(socket)))
             return new SecuredConnection(stream);
         var expected = replicaAt?.Invoke(remote);
         if (replicaAt is not null && expected is null)
@@ -62,12 +56,7 @@ internal sealed class ReplicaSecurity(
         }
         catch (Exception exception) when (IsHandshakeFailure(exception))
         {
-            if (check.Problem is { } problem)
-                return Refused(TransportRefusal.Certificate, problem);
-            if (!MayKnowNoTls || mode != TlsMode.Auto)
-                return Refused(TransportRefusal.Handshake, $"did not complete the TLS handshake: {exception.GetBaseException().Message}");
-            _plain[remote] = time.GetTimestamp();
-            return new SecuredConnection(null, null, TransportRefusal.Plain, "knows no TLS: what it is told is not encrypted");
+            return Failed(check, exception);
         }
     }
 
@@ -91,9 +80,7 @@ internal sealed class ReplicaSecurity(
         }
         catch (Exception exception) when (IsHandshakeFailure(exception))
         {
-            return check is null ? Refused(TransportRefusal.Silent, "sent nothing")
-                : check.Problem is { } problem ? Refused(TransportRefusal.Certificate, problem)
-                : Refused(TransportRefusal.Handshake, $"did not complete the TLS handshake: {exception.GetBaseException().Message}");
+            return check is null ? Refused(TransportRefusal.Silent, "sent nothing") : Failed(check, exception);
         }
     }
 
@@ -104,18 +91,14 @@ internal sealed class ReplicaSecurity(
     private static IdentityProof? ProofIn(CertificateCheck check) =>
         check.Accepted is { } accepted ? new IdentityProof(accepted.Replica, accepted.Statement, accepted.Signature) : null;
 
-    private bool MayBePlain => mode switch
-    {
-        TlsMode.Required => false,
-        TlsMode.Auto => !AdmitsMembersOnly || MayKnowNoTls,
-        _ => true,
-    };
+    private bool MayBePlain => mode == TlsMode.Off || (mode == TlsMode.Auto && !AdmitsMembersOnly);
+
+    private static SecuredConnection Failed(CertificateCheck check, Exception exception) => check.Problem is { } problem
+        ? Refused(TransportRefusal.Certificate, problem)
+        : Refused(TransportRefusal.Handshake, $"did not complete the TLS handshake: {exception.GetBaseException().Message}");
 
     private static SecuredConnection Refused(TransportRefusal refusal, string problem) => new(null, null, refusal, $"{problem}: refused");
 
     private static bool IsHandshakeFailure(Exception exception) => exception
         is AuthenticationException or IOException or SocketException or ObjectDisposedException or OperationCanceledException;
-
-    private bool IsPlain(Address remote) =>
-        MayKnowNoTls && _plain.TryGetValue(remote, out var noted) && time.GetElapsedTime(noted) < ReplicaTls.PlainPeriod;
 }

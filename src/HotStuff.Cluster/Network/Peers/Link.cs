@@ -110,7 +110,7 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
     /// </summary>
     public bool Lose()
     {
-        // The peer may reconnect with a binary of version 0.1.x, which has none of these features.
+        // The peer may reconnect with another binary, or other settings.
         Features = LinkFeatures.None;
         return IsAuthenticated && !IsDisconnected && (IsDisconnected = true);
     }

@@ -93,8 +93,7 @@ internal static class Manifests
 }
 
 /// <summary>
-/// Features that a replica announces in its handshake proof. Binaries of version 0.1.x skip the field, and close a connection on
-/// which they receive unknown manifests.
+/// Features that a replica announces in its handshake proof. A replica closes a connection on which it receives an unknown manifest.
 /// </summary>
 [Flags]
 internal enum LinkFeatures : uint

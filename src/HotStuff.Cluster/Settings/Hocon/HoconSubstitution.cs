@@ -142,7 +142,7 @@ internal sealed class HoconSubstitution(HoconFields text, Config defaults, Func<
                 return found;
         }
 
-        // Unlike in the specification, null counts as unset here, because the paths in released files depend on that.
+        // Unlike in the specification, null counts as unset here, because the paths of existing settings files depend on that.
         if (variable(reference.Path.Trim('"')) is { } set)
             return [new HoconText(set.Trim())];
         return reference.IsOptional ? []

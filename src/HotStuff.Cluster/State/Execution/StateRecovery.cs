@@ -16,7 +16,7 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     public static readonly TimeSpan Repetition = TimeSpan.FromSeconds(2);
 
     // The checkpoint that has shown the state to be wrong. From an earlier one, the replica would diverge again.
-    private CheckpointCertificate? _needed;
+    private Height _needed;
 
     /// <summary>Whether the state is missing. Nothing can be executed then.</summary>
     public bool IsMissing { get; private set; }
@@ -61,7 +61,7 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     /// <summary>Gives up a state that differs from a certified checkpoint.</summary>
     public void Discard(CheckpointCertificate certified)
     {
-        (IsMissing, _needed) = (true, certified);
+        (IsMissing, _needed) = (true, certified?.Height ?? Height.Genesis);
         setup.Counters.DiscardedState();
     }
 
@@ -111,7 +111,7 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
         var fetched = setup.Store.Snapshots.All.FirstOrDefault(snapshot => snapshot.Manifest.Block == root.Id);
         if (fetched is null || !setup.Backend.TryRestore(fetched.Manifest))
             return false;
-        _needed = null;
+        _needed = Height.Genesis;
         setup.Checksums.Reset();
         return true;
     }

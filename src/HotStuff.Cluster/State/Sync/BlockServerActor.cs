@@ -19,8 +19,6 @@ internal sealed class BlockServerActor : UntypedActor, IWithTimers
     private readonly SyncSetup _setup;
     private readonly SyncStore _store;
     private readonly RequestQueues<Serve> _queues;
-    private readonly QueuedResponses _queued = new();
-    private readonly TimeProvider _time = RuntimeSetup.Of(Context.System).Time;
 
     private BlockServerActor(SyncSetup setup)
     {
@@ -68,8 +66,6 @@ internal sealed class BlockServerActor : UntypedActor, IWithTimers
         var request = SyncFrames.Read(serve.Request) as SyncRequest
             ?? throw new ArgumentException($"not a sync request: {serve.Request}", nameof(serve));
         var peer = serve.Request.From;
-        if (serve.Link.Target is PeerRef target && _queued.Contains(peer, request, _time.GetElapsedTime(0), target.Backlog))
-            return;
         var known = _setup.Membership.Now;
         // A removed peer also keeps nothing from being pruned.
         var server = known.LastHeightOf(peer) is { } last
@@ -77,7 +73,6 @@ internal sealed class BlockServerActor : UntypedActor, IWithTimers
             : new SyncServer(_store, known.LimitsIn, MaxBytesIn, _setup.Served);
         var response = SyncFrames.Encode(server.Answer(peer, request), serve.Link.Own, _setup.Self);
         serve.Link.Target.Tell(response, ActorRefs.NoSender);
-        _queued.Add(peer, request, response.Bytes.Length, _time.GetElapsedTime(0));
 
         // The size limit of a response. The requester drops frames above the block limit of its epoch.
         int MaxBytesIn(Epoch epoch) => Math.Min(_setup.Settings.MaxResponseBytes, WireLimits.MaxBlocksBytes(known.LimitsIn(epoch)));

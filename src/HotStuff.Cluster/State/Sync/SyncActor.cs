@@ -156,7 +156,7 @@ internal sealed class SyncActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Asks for a snapshot; answered with <see cref="ReplicaEvent.CheckpointFetched"/>, unless another fetch is running.</summary>
-    internal sealed record FetchState(CheckpointCertificate? AtLeast = null, DoubtfulBlocks? Doubtful = null);
+    internal sealed record FetchState(Height AtLeast = default, DoubtfulBlocks? Doubtful = null);
 
     /// <summary>The protocol has processed a chunk of blocks.</summary>
     public sealed class ChunkTaken

@@ -9,7 +9,7 @@ internal static class BackupJob
     public const string KeyFile = "backup.key";
     public const int DefaultKept = 7;
 
-    /// <summary>A command that lists the job's backups, oldest first. A job of 0.5.0 has left uncompressed ones.</summary>
+    /// <summary>A command that lists the job's backups, oldest first. They may be uncompressed.</summary>
     public static string ListIn(string folder) => $@"printf '%s\n' {folder}/daily-* | sed -En '/\.backup(\.gz)?$/p'";
 
     /// <summary>Writes both files into the node's folder, and returns the public key that the node must admit.</summary>

@@ -64,7 +64,6 @@ internal sealed class VerifyCommand : HostCommand
         foreach (var (what, text) in words)
             Print(what, text);
         Print("session", proven.Client.ToHex());
-        // Scripts written for 0.3.0 read this line.
         Print("client", $"{proven.Client}, command {proven.Sequence}");
         Print("signed by", SignersOf(genesis.NamesIn(latest), proven.Signers, proven.Epoch));
     }

@@ -33,8 +33,6 @@ internal static class EpochWarnings
                 + "without a grant";
         }
 
-        if (before.Count == 0 && !next.Observers.IsEmpty)
-            yield return "binaries that do not support observers can no longer follow the chain, which cannot be undone";
         if (Missing(before, next.Nodes) is [_, ..] removed)
             yield return $"the {Observers(removed, names)} can no longer follow the chain";
     }
@@ -57,13 +55,6 @@ internal static class EpochWarnings
             yield return "the clients' sessions continue, so a faulty replica can run lost commands again: draft with this binary";
         if (salvage is { IsExact: true } && after.HistoryId == default)
             yield return "the signatures of lost epochs stay valid, so an old disk can bring them back: draft with this binary";
-        var tooOld = salvage is { Restores.All.IsEmpty: false } ? "0.5.0"
-            : EpochRules.NamesHistories(before) ? null
-            : after.HistoryId != default || !after.Revoked.All.IsEmpty ? "0.4.0"
-            : before.History == 0 && after.History > 0 ? "0.3.0"
-            : null;
-        if (tooOld is not null)
-            yield return $"replicas and clients up to version {tooOld} can no longer follow the chain, so upgrade the applications too";
         if (!after.Revoked.All.IsEmpty)
             yield return "the revoked client keys lose their rights, which cannot be undone";
     }
@@ -88,7 +79,7 @@ internal static class EpochWarnings
         if (next.StateMachineVersion > current.StateMachineVersion && !after.Format.BeginsVersionsInSteps)
             yield return "a typed service builds its new indexes in one block, which can exhaust its memory: --typed-format 5 avoids that";
         if (after.TypedFormat > before.TypedFormat)
-            yield return $"typed format {after.TypedFormat} cannot be undone, and older replicas and clients cannot follow the chain";
+            yield return $"typed format {after.TypedFormat} cannot be undone, and replicas and clients without it cannot follow the chain";
         if (after.MaxSessions < before.MaxSessions)
             yield return $"the replicas forget all but the {after.MaxSessions} most recently used client sessions";
         if (after.KeptResultBytes < before.KeptResultBytes)

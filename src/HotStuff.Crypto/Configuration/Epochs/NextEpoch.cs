@@ -166,7 +166,7 @@ internal sealed class NextEpoch
     public string? Problem(EpochConfiguration current)
     {
         ArgumentNullException.ThrowIfNull(current);
-        // Clients compare this text with the replicas' responses, so it must not depend on anybody's genesis file.
+        // Tools of 0.6.0 compare this text with the replicas' responses, so it must not depend on anybody's genesis file.
         return ProblemWith(current, new OwnerNames(Configuration.Limits.Owners));
     }
 

@@ -24,7 +24,7 @@ internal static class GenesisFile
     /// <summary>The key that holds the founders' member files. Only <c>hotstuff member check</c> reads them.</summary>
     internal const string Members = "members";
 
-    /// <summary>The key of the rules' version. A new chain omits it for version 1, because binaries up to 0.4.0 reject it there.</summary>
+    /// <summary>The key of the rules' version. A genesis file omits it for version 1.</summary>
     internal const string StateMachineVersion = "stateMachineVersion";
 
     private const string Addresses = "addresses";

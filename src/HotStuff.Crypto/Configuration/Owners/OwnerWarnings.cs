@@ -16,8 +16,6 @@ internal static class OwnerWarnings
 
     private static IEnumerable<string> OfList(ProtocolLimits current, ProtocolLimits next)
     {
-        if (current is { Owners.IsEmpty: true, TypedFormat: < 3 } && !next.Owners.IsEmpty)
-            yield return "the list of owners cannot be removed, and replicas and clients up to version 0.3.0 cannot follow the chain";
         var (before, after) = (current.Authorities?.Keys ?? [], next.Authorities?.Keys ?? []);
         if (before.All(after.Contains))
             yield break;

@@ -5,7 +5,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Offline;
 
-/// <summary>Reduces a <see cref="CommandExport"/> to the lines of clients. A program of 0.4.0 would ignore an option in its plan.</summary>
+/// <summary>Reduces a <see cref="CommandExport"/> to the lines of clients.</summary>
 internal sealed class ClientExport(string path) : IDisposable
 {
     private readonly NewFile _file = new(path);
@@ -19,8 +19,7 @@ internal sealed class ClientExport(string path) : IDisposable
         {
             cancellation.ThrowIfCancellationRequested();
             using var json = JsonDocument.Parse(line, new() { MaxDepth = Shown.MaxDepth });
-            // The lines of 0.3.0 have no kind.
-            if (!json.RootElement.TryGetProperty("kind", out var kind) || kind.ValueEquals(CommandExport.OfClient))
+            if (json.RootElement.GetProperty("kind").ValueEquals(CommandExport.OfClient))
                 _file.Stream.Write(Encoding.UTF8.GetBytes(line + "\n"));
         }
 

@@ -180,6 +180,6 @@ internal sealed class BackupConnection(ClientOptions options, EpochConfiguration
                 return FrameConnection.Parse(parser, message);
         }
 
-        throw new IOException("it closed the connection, as binaries without support for backups do");
+        throw new IOException("it closed the connection");
     }
 }

@@ -6,10 +6,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Offline;
 
-/// <summary>
-/// Shows or exports the history of a row: from an audit of the archives, or without them from the backup's feed. Both use this plan, so
-/// that a program of 0.5.0 rejects them instead of showing another view.
-/// </summary>
+/// <summary>Shows or exports the history of a row: from an audit of the archives, or without them from the backup's feed.</summary>
 internal sealed record HistoryPlan(
     string GenesisFile, string? BackupFile, IReadOnlyList<string> Archives, ViewRequest Request, string? ExportFile)
     : OfflinePlan(GenesisFile)

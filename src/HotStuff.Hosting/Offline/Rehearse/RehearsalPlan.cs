@@ -11,10 +11,7 @@ namespace HotStuff.Offline;
 /// </summary>
 internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, string TranscriptFile)
 {
-    /// <summary>
-    /// The environment variable that names the plan's file. It maps to a setting, so binaries of version 0.1.x, which do not know
-    /// that setting, fail at start-up instead of running a replica.
-    /// </summary>
+    /// <summary>The environment variable that names the plan's file.</summary>
     public const string Variable = "HOTSTUFF__REHEARSAL_FILE";
 
     /// <summary>Whether the versions that are not in force yet begin after the replay.</summary>

@@ -66,7 +66,7 @@ internal sealed class Transcript(TextWriter lines, IStateMachine machine) : IExe
                         : (false, $"{commands} commands produce the same results, but the states at height {height} differ");
                 case ([var place, var command, var answer, var digest, var rows, var changes], [var same, _, _, _, _, _])
                     when place == same:
-                    if (digest != next[3] && digest.Length > 0 && next[3].Length > 0)
+                    if (digest != next[3])
                         return (false, $"{place}, {command}: the old result is {answer}, the new result is {next[2]}");
                     if (changes != next[5] && changes.Length > 0 && next[5].Length > 0)
                         return (false, $"{place}, {command}: the results are the same, but {Difference(rows, next[4])}");
@@ -131,7 +131,6 @@ internal sealed class Transcript(TextWriter lines, IStateMachine machine) : IExe
     public void Executed(in CommandContext context, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result) =>
         Write(Explanations.OfResult(machine, command, result), Digest.Of(result));
 
-    /// <summary>Without a digest, the line matches any result, because a program of 0.5.0 skips no reads.</summary>
     public void Skipped(in CommandContext context, ReadOnlySpan<byte> read) => Write("skipped", digest: null);
 
     private void Write(string answer, Digest? digest)

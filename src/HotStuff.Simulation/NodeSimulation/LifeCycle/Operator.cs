@@ -227,8 +227,8 @@ internal sealed class Operator
     {
         var hasHonestAnswer = status.Replicas.Count(replica => replica is not null) >= status.Configuration.Committee.OneHonest;
         var isInflated = status.Height.Number > _world.Chain.Height.Number + MaxLead;
-        if (status.WhyNoEpoch is not null || (hasHonestAnswer && isInflated))
-            _world.Fail(Checks.Recovers, $"the operators are misled: {status.WhyNoEpoch ?? $"the chain is not at {status.Height}"}");
+        if (hasHonestAnswer && isInflated)
+            _world.Fail(Checks.Recovers, $"the operators are misled: the chain is not at {status.Height}");
         if (isInflated)
             _world.Count("heights from liars alone");
     }

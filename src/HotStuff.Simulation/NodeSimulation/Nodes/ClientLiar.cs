@@ -197,7 +197,6 @@ internal sealed class ClientLiar
                 welcome.Height = FalseNumber(welcome.Height);
                 welcome.Window = _dice.Pick<uint>([1, welcome.Window, uint.MaxValue]);
                 welcome.MaxCommandBytes = _dice.Pick<uint>([1, welcome.MaxCommandBytes, uint.MaxValue]);
-                welcome.KnowsAddresses = _dice.Chance(500);
                 SendSigned(FrameType.Welcome, welcome);
                 return true;
             default:

@@ -132,10 +132,8 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
     {
         if (isRead && FileErrors.IsLocal(cause))
             return StoreErrors.Unreadable(directory, cause);
-        var reason = cause.Message.ReplaceLineEndings(" ").Trim();
-        return isRead || reason.Contains("Corruption", StringComparison.Ordinal)
-            || reason.Contains("No such file", StringComparison.Ordinal)
-            ? StateErrors.Damaged($"The state in {directory}", reason, cause)
+        return isRead || FileErrors.IsCorruption(cause) || FileErrors.IsMissingFile(cause)
+            ? StateErrors.Damaged($"The state in {directory}", cause.Message.ReplaceLineEndings(" ").Trim(), cause)
             : StoreErrors.Unwritable(directory, cause);
     }
 

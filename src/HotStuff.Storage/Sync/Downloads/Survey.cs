@@ -15,7 +15,7 @@ internal sealed class Survey(Offers offers, Height above) : Download
     /// <summary>Whether the snapshot is for the executor rather than the protocol.</summary>
     public bool IsForState { get; init; }
 
-    /// <summary>Lower offers are ignored. It is not sent, because older peers that have the blocks above it would offer nothing.</summary>
+    /// <summary>Lower offers are ignored.</summary>
     public Height AtLeast { get; init; }
 
     /// <summary>Offers at these blocks are ignored.</summary>

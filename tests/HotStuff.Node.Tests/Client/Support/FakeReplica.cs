@@ -33,7 +33,7 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     public Func<EpochChain>? Shown { get; set; }
 
     /// <summary>The replica's response to a proposed epoch.</summary>
-    public Func<NextEpoch, string?> OnProposed { get; set; } = _ => null;
+    public Func<NextEpoch, Objection?> OnProposed { get; set; } = _ => null;
 
     public ClientListener Listener => _listener!;
 
@@ -104,7 +104,8 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
             History = () => Chain,
             Largest = () => Chain.Latest.Limits.MaxBlockBytes < options.Limits.MaxBlockBytes ? options.Limits : Chain.Latest.Limits,
         };
-        _listener = await ClientListener.StartAsync(options with { Epochs = epochs }, this);
+        var addresses = options.Addresses ?? new NodeAddresses(_ => Chain.Latest, TimeProvider.System);
+        _listener = await ClientListener.StartAsync(options with { Epochs = epochs, Addresses = addresses }, this);
     }
 
     /// <summary>Enters a later epoch, possibly with other keys, and notifies its clients.</summary>

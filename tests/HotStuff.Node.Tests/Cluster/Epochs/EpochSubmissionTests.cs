@@ -1,5 +1,6 @@
 using System.Text;
 using HotStuff.Client.Tests.Support;
+using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using static HotStuff.Cluster.Tests.DraftingChain;
@@ -10,7 +11,7 @@ namespace HotStuff.Cluster.Tests;
 public sealed class EpochSubmissionTests
 {
     private static readonly DateTimeOffset Now = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
-    private static readonly NodeStatus Old = Report() with { Version = "0.1.0", RulesVersion = null };
+    private static readonly NodeStatus Upgraded = Report() with { RulesVersion = 2 };
     private static readonly NextEpoch Plain = Approved(NextEpoch.Draft(Current), 0, 1, 2);
     private static readonly NextEpoch Admission = Approved(Replacement(), 0, 1, 2);
 
@@ -19,7 +20,7 @@ public sealed class EpochSubmissionTests
     [Fact]
     public async Task A_version_that_cannot_run_the_current_epoch_is_not_believed()
     {
-        _replicas.Status = new ChainStatus(Current, [Report(), Report(), Report(), Old]);
+        _replicas.Status = new ChainStatus(Current, [Report(), Report(), Report(), Report() with { LatestTypedFormat = 4 }]);
 
         var outcome = await SubmitAsync(Plain);
 
@@ -30,27 +31,41 @@ public sealed class EpochSubmissionTests
     [Fact]
     public async Task One_old_binary_is_a_warning_and_prevents_the_epoch_only_together_with_another_fault()
     {
-        var wide = Approved(NextEpoch.Draft(Current, limits: Current.Limits with { MaxResultBytes = 1 << 20 }), 0, 1, 2);
-        _replicas.Status = new ChainStatus(Current, [Report(), Report(), null, Old]);
-        Assert.Matches("^the binary of r3 does not support .*without r2, r3.*--force$", (await SubmitAsync(wide)).Reason);
+        var next = Approved(NextEpoch.Draft(Current, stateMachineVersion: 2), 0, 1, 2);
+        _replicas.Status = new ChainStatus(Current, [Upgraded, Upgraded, null, Report()]);
+        Assert.Matches("^the binary of r3 does not support .*2 replicas would vote", (await SubmitAsync(next)).Reason);
         Assert.Empty(_replicas.Approvals);
 
-        _replicas.Status = new ChainStatus(Current, [Report(), Report(), Report(), Old]);
-        var outcome = await SubmitAsync(wide);
+        _replicas.Status = new ChainStatus(Current, [Upgraded, Upgraded, Upgraded, Report()]);
+        var outcome = await SubmitAsync(next);
 
         Assert.Equal(EpochStage.Submitted, outcome.Stage);
-        Assert.Matches("^the binary of r3 does not support maxResultBytes.*an empty data directory", Assert.Single(outcome.Warnings));
+        Assert.Matches("^the binary of r3 does not support version 2.*an empty data directory", Assert.Single(outcome.Warnings));
+    }
+
+    [Fact]
+    public void A_replica_that_reports_no_typed_format_cannot_run_format_5()
+    {
+        var chain = KeyGenerator.CreateInAnyFormat("format", 4, ChainOptions.Default with { Limits = Limits with { TypedFormat = 4 } }).Genesis;
+        var first = EpochConfiguration.Of(chain);
+        var next = NextEpoch.Draft(first, limits: first.Limits with { TypedFormat = 5 }).Configuration;
+        var reply = WireValues.ToWire(id: 1, Report());
+        var (current, old) = (WireValues.Status(default, reply), WireValues.Status(default, new(reply) { LatestTypedFormat = 0 }));
+
+        Assert.Null(new EpochReadiness(new ChainStatus(first, [current, current, current, old]), next).WhyItWouldStop);
+        Assert.Matches(
+            "^the binary of r2, r3 does not support typed format 5.*without r2, r3.*--force$",
+            new EpochReadiness(new ChainStatus(first, [current, current, old, old]), next).WhyItWouldStop);
     }
 
     [Fact]
     public async Task Validators_that_lack_the_new_rules_are_named_even_if_they_leave_or_join()
     {
         var next = Approved(NextEpoch.Draft(Current, Admission.Configuration.Validators, stateMachineVersion: 2), 0, 1, 2);
-        var upgraded = Report() with { RulesVersion = 2 };
 
-        _replicas.Status = new ChainStatus(Current, [upgraded, upgraded, Report(), Report()]);
+        _replicas.Status = new ChainStatus(Current, [Upgraded, Upgraded, Report(), Report()]);
         Assert.Matches("^the binary of r2, r3 does not support version 2 of the rules.*2 replicas would vote", (await SubmitAsync(next)).Reason);
-        _replicas.Status = new ChainStatus(Current, [upgraded, upgraded, Report(), upgraded]);
+        _replicas.Status = new ChainStatus(Current, [Upgraded, Upgraded, Report(), Upgraded]);
         Assert.Equal(EpochStage.Submitted, (await SubmitAsync(next)).Stage);
         _replicas.Status = _replicas.Status with { Followers = [new Follower(next.Configuration.Validators[3], Report())] };
         Assert.Matches("^the binary of r2, r4 .*would stop without r2, r4", (await SubmitAsync(next)).Reason);
@@ -68,14 +83,6 @@ public sealed class EpochSubmissionTests
         _replicas.Status = new(Current, [.. Enumerable.Range(0, 4).Select(i => Report() with { DroppedDraft = reporting.Contains(i) ? Plain.Digest : Admission.Digest })]);
 
         Assert.Equal(isDropped ? EpochStage.Dropped : EpochStage.Submitted, (await submission.WaitAsync(TimeSpan.Zero, default)).Stage);
-    }
-
-    [Fact]
-    public async Task One_replica_that_claims_to_lack_epochs_prevents_none()
-    {
-        _replicas.Status = _replicas.Status with { WithoutEpochs = [new(3)] };
-
-        Assert.Equal(EpochStage.Submitted, (await SubmitAsync(Plain)).Stage);
     }
 
     [Theory]
@@ -117,7 +124,7 @@ public sealed class EpochSubmissionTests
     {
         var renewed = ReplicaKeys.Create(Current, new ReplicaId(3)).Describe(Current.Validators[3].Address);
         var next = Approved(NextEpoch.Draft(Current, Current.Validators.SetItem(3, renewed)), 0, 1, 2);
-        _replicas.Problems = [null, null, null, NewKeysCheck.ProblemOf(renewed.Replica)];
+        _replicas.Problems = [null, null, null, new("in other words", Obstacles.Approvals | Obstacles.NewKeys)];
 
         Assert.Matches("^r3 cannot load its new keys.*--force$", (await SubmitAsync(next)).Reason);
         Assert.Equal([2], _replicas.Approvals);
@@ -128,10 +135,9 @@ public sealed class EpochSubmissionTests
     public async Task An_operator_learns_of_every_check_that_force_would_skip()
     {
         var renewed = ReplicaKeys.Create(Current, new ReplicaId(2)).Describe(Current.Validators[2].Address);
-        var wide = Current.Limits with { MaxResultBytes = 64 * 1024 * 1024 };
-        var next = Approved(NextEpoch.Draft(Current, Current.Validators.SetItem(2, renewed), limits: wide), 0, 1, 3);
-        _replicas.Problems = [null, null, NewKeysCheck.ProblemOf(renewed.Replica), null];
-        _replicas.Status = new(Current, [Report(), null, Report(), Report() with { Version = "0.1.0" }]);
+        var next = Approved(NextEpoch.Draft(Current, Current.Validators.SetItem(2, renewed), stateMachineVersion: 2), 0, 1, 3);
+        _replicas.Problems = [null, null, Objection.OfNewKeys(renewed.Replica), null];
+        _replicas.Status = new(Current, [Upgraded, null, Upgraded, Report()]);
 
         Assert.Contains("; also, r2 cannot load its new keys", (await SubmitAsync(next)).Reason, StringComparison.Ordinal);
     }
@@ -149,6 +155,17 @@ public sealed class EpochSubmissionTests
         var outcome = await SubmitAsync(Plain);
 
         Assert.Equal((reason is null ? EpochStage.Submitted : EpochStage.Rejected, reason?.Trim()), (outcome.Stage, outcome.Reason));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_code_of_a_response_decides_whether_new_validators_are_invited_and_not_its_words(bool isPending)
+    {
+        var objection = isPending ? new Objection("later", Obstacles.NewValidators) : Objection.OfNewValidators("r4").Text;
+        _replicas.Problems = [objection, objection, objection, objection];
+
+        Assert.Equal(isPending ? EpochStage.Invited : EpochStage.Rejected, (await SubmitAsync(Admission)).Stage);
     }
 
     [Fact]
@@ -190,7 +207,7 @@ public sealed class EpochSubmissionTests
     public async Task A_restore_is_rejected_if_more_than_f_replicas_still_have_later_blocks()
     {
         var last = Block.GenesisCertificate(Current.ChainId);
-        var restored = Report() with { Version = "0.5.0", Floor = Salvage.FirstView };
+        var restored = Report() with { Floor = Salvage.FirstView };
         var restore = Approved(NextEpoch.Draft(Current, salvage: SalvageChoice.Decide(Salvage.ViewAt(Now), last, isRestore: true, [restored])), 0, 1, 2);
         var intact = restored with { HighestCertified = last with { Statement = last.Statement with { View = new View(9) } } };
 
@@ -209,7 +226,7 @@ public sealed class EpochSubmissionTests
     public async Task A_restore_that_too_few_replicas_can_start_is_rejected_with_advice_that_loses_no_block(int viewOfLast, string reason)
     {
         var last = Block.GenesisCertificate(Current.ChainId);
-        var intact = Report() with { Version = "0.5.0", HighestCertified = last };
+        var intact = Report() with { HighestCertified = last };
         var restored = intact with { Floor = Salvage.FirstView };
         var reached = last with { Statement = last.Statement with { View = new View(viewOfLast) } };
         var restore = Approved(NextEpoch.Draft(Current, salvage: SalvageChoice.Decide(Salvage.ViewAt(Now), last, isRestore: true, [restored])), 0, 1, 2);
@@ -224,7 +241,7 @@ public sealed class EpochSubmissionTests
     [Fact]
     public async Task The_salvage_of_an_earlier_restore_is_rejected_although_it_is_dated_after_the_last_one()
     {
-        var first = Report() with { Version = "0.5.0", Floor = Salvage.ViewAt(Now) };
+        var first = Report() with { Floor = Salvage.ViewAt(Now) };
         var again = first with { Floor = Salvage.ViewAt(Now.AddMinutes(5)) };
         var decision = SalvageChoice.Decide(Salvage.ViewAt(Now.AddHours(2)), Block.GenesisCertificate(Current.ChainId), isRestore: true, [first]);
         var restore = Approved(NextEpoch.Draft(Current, salvage: decision), 0, 1, 2);
@@ -294,7 +311,7 @@ public sealed class EpochSubmissionTests
     {
         public ChainStatus Status { get; set; } = new(Current, [Report(), Report(), Report(), Report()]);
 
-        public string?[] Problems { get; set; } = new string?[4];
+        public Objection?[] Problems { get; set; } = new Objection?[4];
 
         public Action? Proposed { get; set; }
 
@@ -309,8 +326,12 @@ public sealed class EpochSubmissionTests
         {
             Approvals.Add(next.Approvals.Length);
             Proposed?.Invoke();
+            var missing = next.Problem(Current) is { } text ? new Objection(text, Obstacles.Approvals) : null;
             return Task.FromResult<IReadOnlyList<ProposalAnswer>>(
-                [.. Problems.Select((problem, i) => new ProposalAnswer(new ReplicaId(i), IsReached: true, problem ?? next.Problem(Current)))]);
+            [
+                .. Problems.Select(problem => problem ?? missing).Select((problem, i) =>
+                    new ProposalAnswer(new ReplicaId(i), IsReached: true, problem?.Text, problem?.Obstacles ?? Obstacles.None)),
+            ]);
         }
     }
 }

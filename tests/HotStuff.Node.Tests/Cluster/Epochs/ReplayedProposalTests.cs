@@ -39,6 +39,6 @@ public sealed class ReplayedProposalTests
         Propose(first);
         return response;
 
-        string? Propose(NextEpoch next) => epochs.Propose(next.ToChange(Current.Limits).Encoded);
+        string? Propose(NextEpoch next) => epochs.Propose(next.ToChange(Current.Limits).Encoded)?.Text;
     }
 }

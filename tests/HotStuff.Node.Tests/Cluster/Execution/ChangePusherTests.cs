@@ -12,7 +12,7 @@ public sealed class ChangePusherTests : ActorTests
 {
     private const int CreditInPages = 4;
 
-    private static readonly byte[] Topic = new ChangesQuery([], default, 0).Write();
+    private static readonly byte[] Topic = ChangesQuery.TopicOf([]);
     private static readonly byte[] Key = new byte[SegmentProof.KeySize];
     private static readonly Signature AnySignature = new(new byte[64]);
 

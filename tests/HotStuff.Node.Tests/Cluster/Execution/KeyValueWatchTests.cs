@@ -6,17 +6,15 @@ namespace HotStuff.Cluster.Tests;
 
 public sealed class KeyValueWatchTests
 {
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task A_watch_resumes_in_the_middle_of_a_block(bool isFormat3)
+    [Fact]
+    public async Task A_watch_resumes_in_the_middle_of_a_block()
     {
-        await using var client = new InMemoryClient(new Chain { IsFormat3 = isFormat3 });
+        await using var client = new InMemoryClient(new Chain());
         await client.SubmitAsync("a1 b a2 a3"u8.ToArray());
         var second = (await NextAsync(Watch(client, "0")))[1];
         var position = new WatchPosition(second.Place, second.History).ToString();
 
-        Assert.Matches(isFormat3 ? @"^1\.2$" : @"^1\.2-[0-9a-f]{16}$", position);
+        Assert.Matches(@"^1\.2-[0-9a-f]{16}$", position);
         Assert.Equal("a3"u8.ToArray(), Assert.Single(await NextAsync(Watch(client, position))).Key);
     }
 
@@ -183,8 +181,6 @@ public sealed class KeyValueWatchTests
 
         public byte Fork { get; init; }
 
-        public bool IsFormat3 { get; init; }
-
         public void Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result)
         {
             if (command[0] == (byte)KeyValueOperation.Scan)
@@ -196,9 +192,7 @@ public sealed class KeyValueWatchTests
 
         public void Apply(ReadOnlySpan<byte> command, IBufferWriter<byte> result) => throw new NotSupportedException();
 
-        // Format 3 takes the complemented height for a height below all changes.
-        public void Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result) => Store.Query(
-            IsFormat3 && ChangesQuery.TryRead(query) is { Last: not null } asked ? (asked with { Last = null, UpTo = 0 }).Write() : query, result);
+        public void Query(ReadOnlySpan<byte> query, IBufferWriter<byte> result) => Store.Query(query, result);
 
         public void Snapshot(IBufferWriter<byte> destination) => Store.Snapshot(destination);
 

@@ -67,7 +67,7 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Beyond_the_budget_an_older_client_is_sent_to_another_gateway_unless_its_session_has_expired(bool hasExpired)
+    public async Task Beyond_the_budget_a_batch_is_rejected_as_denied_unless_its_session_has_expired(bool hasExpired)
     {
         for (var sequence = 1; sequence <= 2; sequence++)
         {
@@ -78,7 +78,7 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
         await SubmitAsync(Batch(3), hasExpired ? RightsOutcome.SessionExpired : RightsOutcome.Denied);
 
         var rejected = Rejected.Parser.ParseFrom((await _client.ReceiveAsync(FrameType.Signed, Signed.Parser)).Message);
-        Assert.Equal((!hasExpired, !hasExpired), (rejected.Reason == Rejected.Types.Reason.Overloaded, rejected.Rights.Denied));
+        Assert.Equal(!hasExpired, rejected.Rights.Denied);
         await SubmitAsync(Batch(4), RightsOutcome.Allowed);
         Assert.Equal(4, (await ExecuteAsync()).FirstSequence);
     }

@@ -33,7 +33,7 @@ public sealed class EpochTests
         next.Save(file);
         var draft = Crypto.NextEpoch.Draft(present, next.Configuration.Validators, commitments: next.Configuration.Commitments).Merge(next);
         foreach (var node in nodes.Nodes.Values)
-            Assert.Contains("approvals", node.Propose(nodes.Unapproved(next)), StringComparison.Ordinal);
+            Assert.Contains("approvals", node.Propose(nodes.Unapproved(next))?.Text, StringComparison.Ordinal);
         await nodes.StartAsync(4, $"{Settings}, next-epoch-file = {HoconPath.Quote(file)}", durable: durable);
         await Eventually.Holds(async () => (await nodes.Nodes[4].ReportAsync(false, default)).Status.CommandsExecuted == 10);
 
@@ -57,12 +57,12 @@ public sealed class EpochTests
         var admission = nodes.Draft(node.Configuration, 0, 1, 2, 3, 4);
         var rival = nodes.Unapproved(nodes.Draft(node.Configuration, 0, 1, 2, 3, 5));
         const string Refusal = "another change is pending";
-        Assert.DoesNotContain(Refusal, node.Propose(rival), StringComparison.Ordinal);
+        Assert.DoesNotContain(Refusal, node.Propose(rival)?.Text, StringComparison.Ordinal);
 
-        Assert.Contains("r4 must follow the chain first", node.Propose(admission), StringComparison.Ordinal);
+        Assert.Contains("r4 must follow the chain first", node.Propose(admission)?.Text, StringComparison.Ordinal);
 
-        Assert.Contains(Refusal, node.Propose(rival), StringComparison.Ordinal);
-        Assert.DoesNotContain(Refusal, node.Propose(nodes.Unapproved(admission)), StringComparison.Ordinal);
+        Assert.Contains(Refusal, node.Propose(rival)?.Text, StringComparison.Ordinal);
+        Assert.DoesNotContain(Refusal, node.Propose(nodes.Unapproved(admission))?.Text, StringComparison.Ordinal);
         await Eventually.Holds(() => ((IEpochNode)node).Neighbours.Next is { } pending && admission.Describes(pending));
     }
 
@@ -108,7 +108,7 @@ public sealed class EpochTests
         var left = (await nodes.StatusAsync())[0]!.HighestCertified!;
         var view = Salvage.ViewAt(TimeProvider.System.GetUtcNow());
         var invented = left with { Statement = left.Statement with { View = left.View.Next } };
-        Assert.Contains("no valid certificate", nodes.Nodes[1].Propose(Decide(invented)), StringComparison.Ordinal);
+        Assert.Contains("no valid certificate", nodes.Nodes[1].Propose(Decide(invented))?.Text, StringComparison.Ordinal);
         Assert.Contains("no valid certificate", NotApproved(nodes.Nodes[1], Decide(invented)), StringComparison.Ordinal);
         Assert.Null(nodes.Nodes[1].Propose(Decide(left)));
 

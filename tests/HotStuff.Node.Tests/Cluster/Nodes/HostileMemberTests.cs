@@ -15,7 +15,7 @@ public sealed class HostileMemberTests
         await using var nodes = new TestNodes(4, DraftingChain.Limits);
         var node = await nodes.StartAsync(0, Settings);
         var next = nodes.Draft(node.Configuration, 0, 1, 2, 3, 4, 5);
-        Assert.Equal("a change is pending only with 2 approvals", node.Propose(new NextEpoch(next.Configuration, [next.Approvals[3]])));
+        Assert.Equal("a change is pending only with 2 approvals", node.Propose(new NextEpoch(next.Configuration, [next.Approvals[3]]))?.Text);
 
         node.Propose(nodes.Unapproved(next));
         await Eventually.Holds(async () => (await node.PeersAsync(default)).Links.Count() == 5);
@@ -23,7 +23,7 @@ public sealed class HostileMemberTests
             await HotStuffClient.WithdrawAsync(nodes.ClientOptions, Withdrawal.Create(nodes.KeysOf(replica).CreateSigner(), next), Bound);
 
         await Eventually.Holds(async () => (await node.PeersAsync(default)).Links.Count() == 3);
-        Assert.StartsWith("the change was withdrawn", node.Propose(next), StringComparison.Ordinal);
+        Assert.StartsWith("the change was withdrawn", node.Propose(next)?.Text, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -49,31 +49,7 @@ public sealed class ObserverNodeTests
 
         Assert.DoesNotContain(known, one => one.Replica == observer.Self);
         Assert.Null(observer.Ops);
-        Assert.Contains("is an observer", observer.Propose(draft), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void The_first_observer_waits_for_validators_with_an_older_binary()
-    {
-        var first = EpochConfiguration.Of(KeyGenerator.Create("test", 4).Genesis);
-        var next = NextEpoch.DraftWithObservers(first, new MemberChanges { Added = 1, AddsObservers = true }.Make(first).Observers);
-        var upgraded = new NodeStatus
-        {
-            Replica = default,
-            View = default,
-            Leader = default,
-            Committed = default,
-            Executed = default,
-            RulesVersion = 1,
-        };
-        var old = upgraded with { RulesVersion = null };
-        var status = new ChainStatus(first, [upgraded, upgraded, old, old]);
-
-        Assert.StartsWith(
-            "the binary of r2, r3 does not support observers: upgrade it first",
-            new EpochReadiness(status, next.Configuration).WhyItWouldStop,
-            StringComparison.Ordinal);
-        Assert.Null(new EpochReadiness(status, NextEpoch.Draft(first).Configuration).WhyItWouldStop);
+        Assert.Contains("is an observer", observer.Propose(draft)?.Text, StringComparison.Ordinal);
     }
 
     private static async Task PromoteAsync(string signatures)

@@ -120,7 +120,7 @@ public sealed class RightsTests : IDisposable
         await alice.SubmitAsync(KeyValueCommand.Put("a"u8, "x"u8));
 
         var next = nodes.Draft(nodes.Nodes[0].Configuration, Limits with { Authorities = new ClientAuthorities([_next.ToString()]) });
-        Assert.Null(((IOperatedNode)nodes.Nodes[0]).Propose(next));
+        Assert.Null(nodes.Nodes[0].Propose(next));
         await Eventually.Holds(() => nodes.Nodes.Values.All(node => node.Configuration.Epoch == new Epoch(1)));
 
         var denied = await Assert.ThrowsAsync<HotStuffClientException>(() => alice.SubmitAsync(KeyValueCommand.Put("a"u8, "y"u8)).AsTask());
@@ -178,7 +178,7 @@ public sealed class RightsTests : IDisposable
 
         var current = nodes.Nodes[0].Configuration;
         var next = nodes.Draft(current, current.Limits with { Authorities = new ClientAuthorities([_next.ToString()]) });
-        Assert.Null(((IOperatedNode)nodes.Nodes[0]).Propose(next));
+        Assert.Null(nodes.Nodes[0].Propose(next));
         await Eventually.Holds(() => nodes.Nodes[0].Configuration.Epoch == new Epoch(1));
         await using var writer = await ConnectAsync(Grant(nodes, "writer", "", by: _next));
         await Task.WhenAll(Enumerable.Range(0, 100).Select(_ => writer.SubmitAsync(put).Soon()));
@@ -237,7 +237,7 @@ public sealed class RightsTests : IDisposable
         await using var nodes = await StartAsync(isSetLater ? WithHistoryQuota with { HistoryQuota = null } : WithHistoryQuota);
         IOperatedNode node = nodes.Nodes[0];
         if (isSetLater)
-            await Eventually.Holds(() => node.Propose(nodes.Draft(node.Configuration, WithHistoryQuota)) is null);
+            await Eventually.Holds(() => ((IEpochNode)node).Propose(nodes.Draft(node.Configuration, WithHistoryQuota)) is null);
         await Eventually.Holds(async () => (await node.ReportAsync(false, default)).HistoryUsage is not null);
         using var session = ClientSigner.CreateIn(node.Configuration, Height.Genesis);
         var batches = Enumerable.Range(1, 30)

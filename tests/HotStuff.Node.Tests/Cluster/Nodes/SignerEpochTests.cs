@@ -30,7 +30,7 @@ public sealed class SignerEpochTests
             + "run 'hotstuff epoch approve next.json --key FILE' on the machine that has the key file",
             refused.Message);
         File.Move($"{keyFile}.next", $"{keyFile}.away");
-        Assert.StartsWith("r3 cannot load its new keys", node.Propose(next), StringComparison.Ordinal);
+        Assert.StartsWith("r3 cannot load its new keys", node.Propose(next)?.Text, StringComparison.Ordinal);
         File.Move($"{keyFile}.away", $"{keyFile}.next");
         await Eventually.Holds(() => nodes.Nodes[1].Propose(next) is null);
         await Eventually.Holds(() => nodes.Nodes.Values.All(one => one.Configuration.Epoch == new Epoch(1)));

@@ -41,7 +41,7 @@ public sealed class WrongKeyTests
         await nodes.StartAsync(1, SettingsFor(nodes, abandoned));
         await WhenConnectedAsync(node, next);
 
-        Assert.Contains(EpochSubmission.NotConnected, node.Propose(next), StringComparison.Ordinal);
+        Assert.Equal(Obstacles.NewValidators, node.Propose(next)?.Obstacles);
 
         // The third key is that of replica 1 in the second draft.
         await nodes.Nodes[1].StopAsync();

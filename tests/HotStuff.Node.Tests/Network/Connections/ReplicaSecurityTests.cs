@@ -80,38 +80,27 @@ public sealed class ReplicaSecurityTests : IDisposable
     }
 
     [PlatformFact(Needs.Ecdsa)]
-    public async Task A_peer_without_TLS_gets_plaintext_for_a_minute_on_chains_that_allow_such_peers()
+    public async Task A_peer_that_fails_the_TLS_handshake_never_gets_plaintext()
     {
-        var time = new ManualTime();
-        var security = Of(0, TlsMode.Auto, peer: 1, time, isElsewhere: true, mayKnowNoTls: true);
-        var refused = await MeetOldAsync(security);
-        Assert.Equal((null, "knows no TLS: what it is told is not encrypted"), (refused.Stream, refused.Problem));
-        Assert.IsType<NetworkStream>((await MeetOldAsync(security)).Stream);
-        time.Advance(ReplicaTls.PlainPeriod);
-        Assert.Null((await MeetOldAsync(security)).Stream);
-
-        var strict = Of(0, TlsMode.Auto, peer: 1, time, isElsewhere: true);
+        var security = Of(0, TlsMode.Auto, peer: 1, isElsewhere: true);
         for (var i = 0; i < 2; i++)
-            Assert.Equal(TransportRefusal.Handshake, (await MeetOldAsync(strict)).Refusal);
+            Assert.Equal(TransportRefusal.Handshake, (await MeetOldAsync(security)).Refusal);
     }
 
     private static bool Verify(ReplicaId replica, ReadOnlyMemory<byte> message, Signature signature) =>
         Identities.Verify(replica, message.Span, signature);
 
-    private static ReplicaSecurity Of(
-        int replica, TlsMode mode, int? peer = null, TimeProvider? time = null, bool isElsewhere = false, bool mayKnowNoTls = false)
+    private static ReplicaSecurity Of(int replica, TlsMode mode, int? peer = null, bool isElsewhere = false)
     {
         var signer = Chain.Keys[replica].CreateSigner();
-        time ??= TimeProvider.System;
         return new ReplicaSecurity(
             mode,
             Chain.Genesis.ChainId,
             new OwnCertificate(Chain.Genesis.ChainId, () => signer, TimeProvider.System),
             Verify,
             _ => peer is { } index ? new ReplicaId(index) : null,
-            time)
+            TimeProvider.System)
         {
-            MayKnowNoTls = mayKnowNoTls,
             IsOnThisMachine = isElsewhere ? _ => false : ReplicaTls.IsOnThisMachine,
         };
     }

@@ -9,9 +9,6 @@ internal class Switchable(IHotStuffClient chain) : IHotStuffClient
 
     public IHotStuffClient? Chain { get; set; } = chain;
 
-    /// <summary>Answers the requests that replicas of data format 3 do not know as those replicas do.</summary>
-    public bool HasOldReplicas { get; init; }
-
     /// <summary>Reports the lowest height that a real client would accept.</summary>
     public bool HasLiar { get; init; }
 
@@ -43,8 +40,7 @@ internal class Switchable(IHotStuffClient chain) : IHotStuffClient
     public async Task<QueryResult> QueryAsync(
         ReadOnlyMemory<byte> query, Consensus.Height atLeast, CancellationToken cancellationToken = default)
     {
-        var isUnknown = HasOldReplicas && query.Span is [(byte)RequestKind.Changes, .. { Length: > 24 }];
-        var answer = await Reachable.QueryAsync(isUnknown ? default : query, atLeast, cancellationToken);
+        var answer = await Reachable.QueryAsync(query, atLeast, cancellationToken);
         if (answer.Result.Length > 2)
             Interlocked.Increment(ref _pages);
         return HasLiar ? answer with { Height = atLeast } : answer;

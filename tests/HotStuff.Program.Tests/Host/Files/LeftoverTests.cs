@@ -16,7 +16,7 @@ public sealed class LeftoverTests : IDisposable
     [Fact]
     public void A_new_file_removes_abandoned_partial_files_but_not_those_of_other_programs()
     {
-        foreach (var name in (string[])["monday.hotstuff.partial", "tuesday.hotstuff.partial", "tuesday.partial", "upload.partial"])
+        foreach (var name in (string[])["monday.hotstuff.partial", "tuesday.hotstuff.partial", "upload.partial"])
             File.WriteAllText(_folder.File(name), "state");
 
         using var file = new NewFile(_folder.File("tuesday"));
