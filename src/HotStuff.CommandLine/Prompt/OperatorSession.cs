@@ -124,7 +124,7 @@ internal sealed class OperatorSession(CommandEndpoint endpoint, TextWriter outpu
 
     // Local clusters share their default name and ports, so only the chain id tells them apart.
     private static bool IsExpected(CommandClient client, ReplicaId? replica, ChainId chain) =>
-        (replica is null || client.Name == replica.ToString()) && (client.ChainId is null || client.ChainId == chain.Hash.ToString());
+        (replica is null || client.Name == replica.ToString()) && client.ChainId == chain.Hash.ToString();
 
     // The line may contain untrusted names and versions.
     private static string Shown(string line) => Console.IsOutputRedirected ? line : Printable.Of(line);

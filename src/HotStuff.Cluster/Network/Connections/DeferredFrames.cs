@@ -32,22 +32,22 @@ internal sealed class DeferredFrames(long maxBytes, TimeProvider time)
     public int? NextSize => (_current ??= Next())?.Frame.Shared.Length;
 
     /// <summary>False if the queue is full. <paramref name="among"/> is given if the peer is an observer.</summary>
-    public bool TryAdd(OutboundFrame frame, Urgency urgency, bool mayCut, ObserverNodes? among)
+    public bool TryAdd(OutboundFrame frame, Urgency urgency, ObserverNodes? among)
     {
         ref var bytes = ref _bytes[(int)urgency];
         if (bytes > 0 && bytes + frame.Shared.Length > maxBytes / (among?.Parts ?? 1))
             return false;
         bytes += frame.Shared.Length;
-        _queues[(int)urgency].Enqueue(new Waiting(frame, urgency, mayCut, time.GetTimestamp()));
+        _queues[(int)urgency].Enqueue(new Waiting(frame, urgency, time.GetTimestamp()));
         return true;
     }
 
     /// <summary>Takes up to <paramref name="room"/> bytes of the frame of <see cref="NextSize"/>, or all if it may not be cut.</summary>
     public Slice Take(int room)
     {
-        var (frame, urgency, mayCut, _) = _current!;
+        var (frame, urgency, _) = _current!;
         var left = frame.Shared.Length - _taken;
-        var slice = new Slice(frame, urgency, _taken, mayCut ? Math.Min(room, left) : left);
+        var slice = new Slice(frame, urgency, _taken, Math.Min(room, left));
         _bytes[(int)urgency] -= slice.Length;
         (_current, _taken) = slice.IsLast ? (null, 0) : (_current, _taken + slice.Length);
         return slice;
@@ -93,5 +93,5 @@ internal sealed class DeferredFrames(long maxBytes, TimeProvider time)
         public byte[] Suffix => IsLast ? Frame.Suffix : [];
     }
 
-    private sealed record Waiting(OutboundFrame Frame, Urgency Urgency, bool MayCut, long QueuedAt);
+    private sealed record Waiting(OutboundFrame Frame, Urgency Urgency, long QueuedAt);
 }

@@ -47,13 +47,12 @@ internal sealed class DotNettySender
     }
 
     /// <inheritdoc cref="PeerSendQueue.SendLater"/>
-    public void SendLater(
-        IActorRef recipient, AkkaFrameWriter envelope, OutboundFrame frame, Urgency urgency, bool mayCut, ObserverNodes? among)
+    public void SendLater(IActorRef recipient, AkkaFrameWriter envelope, OutboundFrame frame, Urgency urgency, ObserverNodes? among)
     {
         _recipient = recipient;
         if (_deferred.UnsentInKernel is null && DotNettySocket.SocketOf(_channel) is { } socket)
             _deferred.UnsentInKernel = new KernelSendBuffer(socket).Unsent;
-        _deferred.SendLater(envelope, frame, urgency, mayCut, among);
+        _deferred.SendLater(envelope, frame, urgency, among);
     }
 
     /// <summary>Call it before the endpoint writes a message to the channel.</summary>

@@ -40,7 +40,7 @@ internal sealed class OutboundConnection(AssociationHandle below, PeerGate gate,
     /// A closed connection silently loses the message.
     /// <paramref name="among"/> is given if the peer is an observer, for which no frame is urgent.
     /// </summary>
-    public void Write(IActorRef remote, AkkaFrameWriter envelope, OutboundFrame frame, bool mayCut = false, ObserverNodes? among = null)
+    public void Write(IActorRef remote, AkkaFrameWriter envelope, OutboundFrame frame, ObserverNodes? among = null)
     {
         if (!MaySend(frame.Manifest))
         {
@@ -54,13 +54,13 @@ internal sealed class OutboundConnection(AssociationHandle below, PeerGate gate,
             if (urgency == Urgency.Protocol || _dotNetty is null)
                 remote.Tell(frame, ActorRefs.NoSender);
             else
-                _dotNetty.SendLater(remote, envelope, frame, urgency, mayCut, among);
+                _dotNetty.SendLater(remote, envelope, frame, urgency, among);
             return;
         }
 
         if (urgency != Urgency.Protocol)
         {
-            connection.WriteLater(envelope, frame, urgency, mayCut, among);
+            connection.WriteLater(envelope, frame, urgency, among);
             return;
         }
 

@@ -23,9 +23,6 @@ internal sealed class PeerRef(IInternalActorRef remote, OutboundConnections link
     private long _windowStart;
     private long _handed;
 
-    /// <summary>Whether the peer has announced support for fragments since it last disconnected.</summary>
-    public bool ReadsFragments { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
-
     /// <summary>Whether the peer's challenges back off. Only handshakes open a connection then, so that dialling backs off too.</summary>
     public bool IsBackingOff { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
@@ -46,7 +43,7 @@ internal sealed class PeerRef(IInternalActorRef remote, OutboundConnections link
         var frame = message as OutboundFrame;
         var link = links.Find(_peer);
         if (frame is not null && link is not null)
-            link.Write(remote, _envelope, frame, ReadsFragments, Among);
+            link.Write(remote, _envelope, frame, Among);
         else if (link is not null || (MayDial(frame) && MayHand(frame?.Bytes.Length ?? 0)))
             remote.Tell(message, sender);
         else

@@ -71,12 +71,12 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
     /// Queues a frame behind all more urgent frames, including ones queued later. The connection's byte limit applies to each urgency
     /// separately. <paramref name="among"/> is given if the peer is an observer.
     /// </summary>
-    public void SendLater(AkkaFrameWriter envelope, OutboundFrame frame, Urgency urgency, bool mayCut, ObserverNodes? among = null)
+    public void SendLater(AkkaFrameWriter envelope, OutboundFrame frame, Urgency urgency, ObserverNodes? among = null)
     {
         lock (Gate)
         {
             (_envelope, _among) = (envelope, among);
-            if (!_deferred.TryAdd(frame, urgency, mayCut, among))
+            if (!_deferred.TryAdd(frame, urgency, among))
                 counters.CountUnsent();
         }
 

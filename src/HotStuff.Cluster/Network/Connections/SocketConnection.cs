@@ -75,12 +75,12 @@ internal sealed class SocketConnection : ConnectionHandle, IReadCounter
 
     public bool Write(ReadOnlySpan<byte> head, ReadOnlySpan<byte> body, ReadOnlySpan<byte> tail) => Send(new Outgoing(head, body, tail));
 
-    /// <summary>Sends a low-priority frame, which urgent frames overtake; in fragments if <paramref name="mayCut"/>.</summary>
-    public void WriteLater(AkkaFrameWriter envelope, OutboundFrame frame, Urgency urgency, bool mayCut, ObserverNodes? among = null)
+    /// <summary>Sends a low-priority frame, in fragments that urgent frames overtake.</summary>
+    public void WriteLater(AkkaFrameWriter envelope, OutboundFrame frame, Urgency urgency, ObserverNodes? among = null)
     {
         if (Socket is not null)
             _sender.UnsentInKernel ??= new KernelSendBuffer(Socket).Unsent;
-        _sender.SendLater(envelope, frame, urgency, mayCut, among);
+        _sender.SendLater(envelope, frame, urgency, among);
     }
 
     public void Trust() => _isTrusted = true;

@@ -50,15 +50,7 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
     /// <summary>How often <see cref="Instance"/> has answered a challenge that a <see cref="Rival"/> caused.</summary>
     public int Disputes { get; private set; }
 
-    private LinkFeatures Features
-    {
-        get;
-        set
-        {
-            field = value;
-            (Target as PeerRef)?.ReadsFragments = value.HasFlag(LinkFeatures.Fragments);
-        }
-    }
+    private LinkFeatures Features { get; set; }
 
     public bool MayAnswer() => _answers > 0 && _answers-- > 0;
 

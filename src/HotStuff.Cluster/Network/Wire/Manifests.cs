@@ -68,7 +68,7 @@ internal static class Manifests
     /// <summary>The answer to a challenge.</summary>
     public const string LinkProof = "L2";
 
-    /// <summary>A part of a long frame, for peers that announce <see cref="LinkFeatures.Fragments"/>.</summary>
+    /// <summary>A part of a long frame.</summary>
     internal const string Fragment = "F1";
 
     /// <summary>A dissemination message, for peers that announce <see cref="LinkFeatures.Lanes"/>.</summary>
@@ -81,7 +81,7 @@ internal static class Manifests
     internal static bool HasCommands(string manifest) =>
         manifest is Proposal or ForwardedProposal or PassOn or BlockResponse or RangeResponse or SnapshotResponse or Spread;
 
-    /// <summary>The manifests that every peer supports without announcing a feature.</summary>
+    /// <summary>The manifests of whole messages that every peer supports.</summary>
     public static IReadOnlyList<string> All { get; } =
     [
         .. Enum.GetValues<MessageType>().Select(WireCodec.ManifestOf),
@@ -99,6 +99,8 @@ internal static class Manifests
 internal enum LinkFeatures : uint
 {
     None = 0,
+
+    /// <summary>Every replica reads fragments, but one of 0.6.0 sends them only to peers that say so.</summary>
     Fragments = 1,
     Lanes = 2,
     Checksums = 4,

@@ -343,7 +343,8 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
     [Fact]
     public async Task A_vote_overtakes_the_batches_that_a_peer_has_not_read()
     {
-        const int Batches = 100;
+        // Frames of this size are never cut into fragments.
+        const int Batches = 3_000, Size = 2_000;
         using var listening = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveBufferSize = 32 * 1024 };
         listening.Bind(new IPEndPoint(IPAddress.Loopback, Peer.Port));
         listening.Listen();
@@ -355,14 +356,14 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
         await peer.ReceiveAsync();
 
         for (var i = 0; i < Batches; i++)
-            target.Tell(new OutboundFrame(Manifests.Spread, new byte[60_000]).InLane(), ActorRefs.NoSender);
+            target.Tell(new OutboundFrame(Manifests.Spread, new byte[Size]).InLane(), ActorRefs.NoSender);
         target.Tell(new OutboundFrame(Manifests.Vote, [7]), ActorRefs.NoSender);
-        Assert.InRange(target.Backlog.Bytes, Batches * 30_000, Batches * 70_000);
+        Assert.InRange(target.Backlog.Bytes, Batches * Size / 2, Batches * Size * 7 / 6);
 
         var sizes = new List<int>();
         while (sizes.Count <= Batches)
         {
-            if (AkkaFrame.TryParse(await peer.ReceiveAsync())!.Value.Payload.Length is (1 or 60_000) and var size)
+            if (AkkaFrame.TryParse(await peer.ReceiveAsync())!.Value.Payload.Length is (1 or Size) and var size)
                 sizes.Add(size);
         }
 

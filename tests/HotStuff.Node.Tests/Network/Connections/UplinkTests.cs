@@ -26,8 +26,8 @@ public sealed class UplinkTests : IDisposable
     public void Connections_share_the_bandwidth_and_bytes_arrive_after_their_delay()
     {
         using var far = new MemoryStream();
-        Connect(_arrived).SendLater(Envelope, Frame(Megabyte), Urgency.Lane, mayCut: true);
-        Connect(far, delayMs: 200).SendLater(Envelope, Frame(Megabyte), Urgency.Lane, mayCut: true);
+        Connect(_arrived).SendLater(Envelope, Frame(Megabyte), Urgency.Lane);
+        Connect(far, delayMs: 200).SendLater(Envelope, Frame(Megabyte), Urgency.Lane);
 
         Run(199);
         Assert.Equal(0, far.Length);
@@ -40,7 +40,7 @@ public sealed class UplinkTests : IDisposable
     public void A_vote_overtakes_a_megabyte_that_has_begun_to_leave_and_the_megabyte_arrives_whole()
     {
         var (queue, large) = (Connect(_arrived), new OutboundFrame(Manifests.Spread, Frame(Megabyte).Bytes) { Suffix = [1, 2, 3] });
-        queue.SendLater(Envelope, large, Urgency.Lane, mayCut: true);
+        queue.SendLater(Envelope, large, Urgency.Lane);
         Run(100);
 
         Span<byte> head = stackalloc byte[Envelope.MaxHeadSize];
@@ -57,7 +57,7 @@ public sealed class UplinkTests : IDisposable
     {
         var queue = Connect(_arrived);
         foreach (var (size, urgency) in new[] { (50_001, Urgency.Lane), (50_002, Urgency.Lane), (50_003, Urgency.CatchUp) })
-            queue.SendLater(Envelope, Frame(size), urgency, mayCut: true);
+            queue.SendLater(Envelope, Frame(size), urgency);
         Run(200);
 
         Assert.Equal([50_001, 50_003, 50_002], Messages().Select(message => message.Length));
@@ -67,8 +67,8 @@ public sealed class UplinkTests : IDisposable
     public void A_peer_that_is_behind_gets_more_of_a_full_link_and_the_others_get_all_of_it_afterwards()
     {
         using var other = new MemoryStream();
-        Connect(other).SendLater(Envelope, Frame(2 * Megabyte), Urgency.Lane, mayCut: true);
-        Connect(_arrived).SendLater(Envelope, Frame(Megabyte), Urgency.CatchUp, mayCut: true);
+        Connect(other).SendLater(Envelope, Frame(2 * Megabyte), Urgency.Lane);
+        Connect(_arrived).SendLater(Envelope, Frame(Megabyte), Urgency.CatchUp);
 
         Run(1_000);
         Assert.InRange(other.Length, 150_000, 330_000);
@@ -84,9 +84,9 @@ public sealed class UplinkTests : IDisposable
     public void Observers_that_catch_up_take_no_more_of_a_full_link_than_one_validator(int count)
     {
         var observers = new ObserverNodes([], count);
-        Connect(_arrived).SendLater(Envelope, Frame(2 * Megabyte), Urgency.Lane, mayCut: true);
+        Connect(_arrived).SendLater(Envelope, Frame(2 * Megabyte), Urgency.Lane);
         for (var i = 0; i < count; i++)
-            Connect(Stream.Null).SendLater(Envelope, Frame(2 * Megabyte), Urgency.CatchUp, mayCut: true, observers);
+            Connect(Stream.Null).SendLater(Envelope, Frame(2 * Megabyte), Urgency.CatchUp, observers);
 
         Run(2_000);
 
@@ -98,7 +98,7 @@ public sealed class UplinkTests : IDisposable
     {
         var queue = Connect(_arrived);
         for (var i = 0; i < 10; i++)
-            queue.SendLater(Envelope, Frame(Megabyte / 5), Urgency.Lane, mayCut: true, new ObserverNodes([], 4));
+            queue.SendLater(Envelope, Frame(Megabyte / 5), Urgency.Lane, new ObserverNodes([], 4));
 
         Assert.Equal(8, _counters.Unsent);
     }
@@ -107,12 +107,12 @@ public sealed class UplinkTests : IDisposable
     public void A_frame_that_became_obsolete_while_it_waited_is_dropped_and_frees_its_capacity()
     {
         var (queue, isObsolete) = (Connect(_arrived), false);
-        queue.SendLater(Envelope, Frame(50_001), Urgency.Lane, mayCut: true);
-        queue.SendLater(Envelope, new(Manifests.Spread, new byte[1_900_000]) { IsObsolete = () => isObsolete }, Urgency.Lane, mayCut: true);
+        queue.SendLater(Envelope, Frame(50_001), Urgency.Lane);
+        queue.SendLater(Envelope, new(Manifests.Spread, new byte[1_900_000]) { IsObsolete = () => isObsolete }, Urgency.Lane);
         isObsolete = true;
         Run(100);
         foreach (var size in new[] { 100_002, 100_003 })
-            queue.SendLater(Envelope, Frame(size), Urgency.Lane, mayCut: true);
+            queue.SendLater(Envelope, Frame(size), Urgency.Lane);
         Run(300);
 
         Assert.Equal([50_001, 100_002, 100_003], Messages().Select(message => message.Length));
@@ -123,7 +123,7 @@ public sealed class UplinkTests : IDisposable
     {
         var queue = Connect(_arrived);
         queue.UnsentInKernel = () => 60_000;
-        queue.SendLater(Envelope, Frame(50_000), Urgency.Lane, mayCut: true);
+        queue.SendLater(Envelope, Frame(50_000), Urgency.Lane);
         Run(100);
         Assert.Equal(new SendBacklog(50_000, TimeSpan.FromMilliseconds(100), HasUrgent: false), queue.Backlog);
 
@@ -133,20 +133,11 @@ public sealed class UplinkTests : IDisposable
     }
 
     [Fact]
-    public void A_peer_that_knows_no_fragments_gets_whole_frames()
-    {
-        Connect(_arrived).SendLater(Envelope, Frame(100_000), Urgency.CatchUp, mayCut: false);
-        Run(200);
-
-        Assert.Equal(100_000, Assert.Single(Frames()).Payload.Length);
-    }
-
-    [Fact]
     public void The_queue_for_a_slow_link_is_bounded_and_dropped_frames_are_counted()
     {
         var queue = Connect(_arrived);
         for (var i = 0; i < 5; i++)
-            queue.SendLater(Envelope, Frame(Megabyte), Urgency.Lane, mayCut: true);
+            queue.SendLater(Envelope, Frame(Megabyte), Urgency.Lane);
         Run(6_000);
 
         Assert.Equal((2, 3), (Messages().Count, _counters.Unsent));
