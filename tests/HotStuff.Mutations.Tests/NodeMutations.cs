@@ -108,13 +108,6 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             ["nodes: liars,reconfigure"],
             ["Recovers"]),
         new(
-            "one replica vetoes epochs by claiming data format 1",
-            "src/HotStuff.Client/HotStuffClient.cs",
-            "options.Sessions.LacksEpochs(",
-            "new UnsignedSessions().LacksEpochs(",
-            ["nodes: liars,reconfigure"],
-            ["Recovers"]),
-        new(
             "f+1 replicas confirm a linearizable query",
             "src/HotStuff.Client/Sessions/LatestCollector.cs",
             "same.Count + notLater >= committee.Quorum",

@@ -1,4 +1,3 @@
-using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.Client;

@@ -233,7 +233,7 @@ internal sealed class RequestDispatcher(
         if (++_proposals > MaxProposals)
             return ClientDisconnect.BadMessage;
         var problem = proposal.Withdrawal.IsEmpty ? epochs.Propose(proposal.Change.Memory) : epochs.Withdraw(proposal.Withdrawal.Memory);
-        var answer = new EpochProposed { Id = proposal.Id, Problem = problem?.Text ?? "", Obstacles = (uint)(problem?.Obstacles ?? 0) };
+        var answer = new EpochProposed { Id = proposal.Id, Problem = problem?.Text ?? "", Obstacles = (uint?)problem?.Obstacles ?? 0 };
         outbox.TrySendSigned(FrameType.EpochProposed, answer);
         return null;
     }
