@@ -12,7 +12,8 @@ public sealed class TestConventionTests
         // This copies the formats of a real chain.
         "WarmUp.cs",
         // Tests of old formats.
-        "ClientCommandTests.cs", "ConnectTests.cs", "FakeCluster.cs", "GenesisTests.cs", "PrintedStepTests.cs", "VersionStartTests.cs",
+        "ClientCommandTests.cs", "ConnectTests.cs", "EpochSubmissionTests.cs", "FakeCluster.cs", "GenesisTests.cs",
+        "PrintedStepTests.cs", "VersionStartTests.cs",
     ];
 
     private static readonly (string Name, string Text)[] Sources =
