@@ -31,11 +31,11 @@ jobs:
       - run: dafny --version && z3 --version && proofs/verify.sh --again
   released:
     runs-on: ubuntu-latest
-    timeout-minutes: 180
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
         with:
-          # The releases are built from the history.
+          # The last release is built from the history.
           fetch-depth: 0
       - uses: actions/setup-dotnet@v5
         with:

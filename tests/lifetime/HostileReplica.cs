@@ -12,9 +12,6 @@ internal sealed class HostileReplica(IConfiguration configuration, IHostApplicat
     private const int TurnMilliseconds = 3000;
     private const int FloodPauseMilliseconds = 5000;
 
-    // What a node needs in place of the simulator's Later. The packages do not export it.
-    private static readonly Type DelayedEffect = typeof(ReplicaNode).Assembly.GetTypes().Single(type => type.Name == nameof(DelayedEffect));
-
     // A flood without pauses would take the CPU time of all replicas, which share one machine. The other two sign for future views, after
     // which the replica stops voting. The chain could then never recover from an honest replica's lost disk.
     private static readonly string[] Names = [.. Behaviours.WithoutDelays.Except(["flood", "spam-complaints", "improvise"])];
@@ -66,7 +63,7 @@ internal sealed class HostileReplica(IConfiguration configuration, IHostApplicat
         if (effect is not Later later)
             return effect;
         Console.WriteLine($"delayed a proposal by {later.After.TotalMilliseconds:0} ms");
-        return (Effect)Activator.CreateInstance(DelayedEffect, later.After, later.Effect)!;
+        return new DelayedEffect(later.After, later.Effect);
     }
 
     private List<Effect> Flood(ByzantineContext self, ReplicaEvent happened)

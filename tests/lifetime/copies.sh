@@ -3,14 +3,10 @@
 # The folders in the vault, oldest first.
 archives=()
 
-# back_up OWNER: replaces the backup in the vault. Machines that the release has provisioned have no backup job.
+# back_up OWNER: replaces the backup in the vault.
 back_up() {
   as "$1" find backups -type f -delete
-  if [ -e "$work/$1/machine/node/backup" ]; then
-    succeeds "$1" sh machine/node/backup
-  else
-    succeeds "$1" hotstuff backup backups/manual.backup --genesis genesis.json --key "$(key_of "$1")"
-  fi
+  succeeds "$1" sh machine/node/backup
   mkdir -p "$work/vault"
   find "$work/$1/backups" -name '*.backup*' -exec install -m 644 {} "$work/vault/last.backup" \;
 }

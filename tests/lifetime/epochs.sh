@@ -35,7 +35,6 @@ approve() {
 submit() {
   succeeds "$holder" hotstuff epoch submit "$draft_file" --genesis genesis.json --wait 120s
   epoch=$((epoch + 1))
-  [ "${tool[alpha]}" != released ] || return 0
   succeeds alpha hotstuff epoch status --genesis genesis.json --genesis-out recent.json --json replicas.json
   adopt_genesis alpha recent.json
 }

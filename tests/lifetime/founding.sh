@@ -15,7 +15,8 @@ found_chain() {
   done
   fails "$hostile" cat ../alpha/member.key
   # Frequent snapshots make replicas prune blocks, and fetch the state after a short absence.
-  succeeds "$hostile" hotstuff member assemble "${founders[@]/%/.member.json}" --chain settlement --snapshot-blocks 200
+  succeeds "$hostile" hotstuff member assemble "${founders[@]/%/.member.json}" --chain settlement --snapshot-blocks 200 \
+    --typed-format 2
   add_owner auditor
   send genesis.json "$hostile" "${members[@]}" auditor
   as auditor cp genesis.json first-genesis.json
@@ -76,10 +77,10 @@ upgrade_owner() {
 
 adopt_new_terms() {
   step 'move to the formats of this build'
-  change_epoch --typed-format 4 --list-owners --machine settlement --response-quota 1GiB --state-machine-version 2
+  change_epoch --typed-format 5 --list-owners --machine settlement --response-quota 1GiB --state-machine-version 2
 }
 
-# This build disseminates the commands of full blocks separately, and the release must still receive complete blocks.
+# The commands of full blocks are disseminated separately, which must work between the release and this build.
 fill_blocks() {
   succeeds "$hostile/production/operator" hotstuff bench --payload 1024 --outstanding 2000 --duration 1s --warmup 0 \
     --genesis genesis.json --client-key client.key --grant client.grant

@@ -19,9 +19,9 @@ add_setting() { echo "hotstuff.$2" >> "$work/$1/machine/node/replica.conf"; }
 
 # provision OWNER OPTION...: also does the work of the script "install", which needs systemd.
 provision() {
-  local owner=$1 options=("${@:2}") archive=$work/$1/archive
+  local owner=$1 archive=$work/$1/archive
+  local options=("${@:2}" --archive "$archive" --backups "$work/$owner/backups")
   is_observer "$owner" || options+=(--authority authority.key --signers)
-  [ "${tool[$owner]}" = released ] || options+=(--archive "$archive" --backups "$work/$owner/backups")
   succeeds "$owner" hotstuff provision --genesis genesis.json --key "$(key_of "$owner")" --program "$work/opt/$ledger/Settlement" "${options[@]}"
   as "$owner" cp -r "production/${host[$owner]}" machine
   as "$owner" find "production/${host[$owner]}" -type f -not -name tls.pem -not -name client.grant -delete
@@ -31,7 +31,6 @@ provision() {
   as "$owner" mkdir -p archive backups
   ! is_planned archive || mount -t tmpfs -o "size=256m,mode=700,uid=$(user_of "$owner")" archive "$archive"
   as "$owner" mkdir "archive/r${replica[$owner]}"
-  [ "${tool[$owner]}" != released ] || add_setting "$owner" "archive-directory = \"$archive/r${replica[$owner]}\""
   [ "${tool[$owner]}" = released ] || apply_traits "$owner"
   program[$owner]=$ledger
 }

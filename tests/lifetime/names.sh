@@ -3,7 +3,7 @@
 # The resolver sorts a name's addresses, and prefers the one that is closest to 127.0.0.1.
 silent_address=127.0.0.2
 
-# The release tries only one address at a time, so the silent one is commented out until the upgrade.
+# Like every trait, the silent address begins with the upgrade. Until then it is commented out.
 silent_prefix='#'
 
 mount_hosts_file() {

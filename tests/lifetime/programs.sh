@@ -1,12 +1,10 @@
 # The programs in opt: the release that founds the chain, and this build, installed from its packages.
 
-release=db3ea218
-
 install_programs() {
   local released=${RELEASED:-$work/released} version
   programs=$(realpath -m "${PROGRAMS:-$work/programs}")
-  build_release $release src/HotStuff.Host "$released/$release" "$work"
-  build_release $release samples/Settlement "$released/$release-settlement" "$work"
+  build_release src/HotStuff.Host "$released/$release" "$work"
+  build_release samples/Settlement "$released/$release-settlement" "$work"
   copy_program "$released/$release" released
   copy_program "$released/$release-settlement" version-1
 
@@ -60,6 +58,7 @@ build_ledger() {
       add_version "$source" "$version"
     done
     [ -z "${3:-}" ] || "$3" "$source"
+    rm -rf "$source/bin/published"
     NUGET_PACKAGES=$programs/unpacked quietly dotnet publish "$source" -o "$source/bin/published" -nodeReuse:false \
       -p:Versions="$repository/Directory.Packages.props"
     cp -r "$source/bin/published" "$programs/$1"

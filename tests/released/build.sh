@@ -1,19 +1,25 @@
 # shellcheck shell=bash
-# Builds programs of released commits from the git history. The caller defines fail.
+# Builds the programs of the last release from the git history. The caller defines fail.
 
-# build_release COMMIT PROJECT FOLDER SCRATCH: does nothing if FOLDER exists. To save time, leaves out the test tools and precompilation.
+# Version 0.6.0.
+release=34d047e4
+
+# check_out FOLDER
+check_out() {
+  mkdir -p "$1"
+  git archive "$release" | tar -x -C "$1" || fail "the history lacks the commit $release (git fetch --unshallow)"
+}
+
+# build_release PROJECT FOLDER SCRATCH: does nothing if FOLDER exists. To save time, leaves out the test tools and precompilation.
 build_release() {
-  local commit=$1 project=$2 folder=$3 source=$4/source-$1
+  local project=$1 folder=$2 source=$3/source-$release
   [ ! -d "$folder" ] || return 0
-  printf 'building %s of %s\n' "$project" "$commit"
-  if [ ! -d "$source" ]; then
-    mkdir -p "$source"
-    git archive "$commit" | tar -x -C "$source" || fail "the history lacks the commit $commit (git fetch --unshallow)"
-  fi
+  printf 'building %s of %s\n' "$project" "$release"
+  [ -d "$source" ] || check_out "$source"
   (cd "$source" && dotnet publish "$project" -c Release -o built \
     -p:RunAnalyzersDuringBuild=false -p:PublishReadyToRun=false -p:Laboratory=false) > "$source.log" || {
     cat "$source.log"
-    fail "$commit does not build"
+    fail "$release does not build"
   }
   mkdir -p "$(dirname "$folder")"
   # A move between file systems is not atomic, and an interrupted one must not count as a build.

@@ -1,16 +1,16 @@
 # shellcheck shell=bash
-# Four owners who have founded a chain with a release, and run one of its samples with authorities, TLS, quotas, archives and one signer
-# process. The caller passes the commit and the sample, and defines send OWNER N, which makes that owner's request N.
+# Four owners who have founded a chain with the last release, and run one of its samples with authorities, TLS, quotas, archives and one signer
+# process. The caller passes the sample, and defines send OWNER N, which makes that owner's request N.
 fail() { printf 'failed: %s\n' "$1" >&2; exit 1; }
 source tests/released/build.sh
 
-commit=$1 sample=$2
+sample=$1
 port=${BASE_PORT:-23000}
 owners=(alpha beta delta gamma)
 files=$(mktemp -d)
 released=$(realpath -m "${RELEASED:-$files/released}")
 declare -A pids=()
-declare -A tool=([old]=$released/$commit/hotstuff [new]=$(realpath -m "${HOTSTUFF:-src/HotStuff.Host/bin/Release/net10.0/hotstuff}"))
+declare -A tool=([old]=$released/$release/hotstuff [new]=$(realpath -m "${HOTSTUFF:-src/HotStuff.Host/bin/Release/net10.0/hotstuff}"))
 cleanup() {
   kill "${pids[@]}" || true
   wait
@@ -30,9 +30,9 @@ eventually() {
 # install_programs FOLDER: the build of the sample to which the owners upgrade.
 install_programs() {
   cp -r "$1" "$files/new" || fail 'the sample is not built (dotnet build -c Release)'
-  build_release "$commit" src/HotStuff.Host "$released/$commit" "$files"
-  build_release "$commit" "samples/$sample" "$released/$commit-${sample,}" "$files"
-  ln -s "$released/$commit-${sample,}" "$files/old"
+  build_release src/HotStuff.Host "$released/$release" "$files"
+  build_release "samples/$sample" "$released/$release-${sample,}" "$files"
+  ln -s "$released/$release-${sample,}" "$files/old"
 }
 # found_chain MACHINE
 found_chain() {

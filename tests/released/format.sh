@@ -6,7 +6,7 @@
 # Usage: tests/released/format.sh, after dotnet build -c Release. Needs curl and jq. RELEASED, HOTSTUFF and BASE_PORT are as for run.sh.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-source tests/released/consortium.sh 34d047e4 Auctions
+source tests/released/consortium.sh Auctions
 
 # Each request is also retried, so some retries arrive in another format than their first attempt.
 open_lot() { post "$1" /lots "lot-$2" "{\"item\":\"$1-$2\",\"leastCents\":1,\"seconds\":$((1 + $2 % 8))}"; }
@@ -42,4 +42,4 @@ cat said
 lots=$(jq -r .id responses-? | sort)
 [ "$(ids_in OpenLot)" = "$lots" ] || fail 'the archive has other lots than the owners have opened'
 [ "$(ids_in CloseLot)" = "$lots" ] || fail 'not every lot was closed exactly once'
-printf 'passed: the service of %s moved to typed format 5 during %d lots\n' "$commit" "$(wc -l <<< "$lots")"
+printf 'passed: the service of %s moved to typed format 5 during %d lots\n' "$release" "$(wc -l <<< "$lots")"

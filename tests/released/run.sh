@@ -1,11 +1,10 @@
 #!/usr/bin/env bash
-# Starts a chain with a released commit, then upgrades its replicas to this build and rolls them back, one at a time, as described in
-# docs/reference/compatibility.md. A client submits commands throughout. None may be lost or run twice, and all replicas must reach the same state.
+# Starts a chain with the last release, then upgrades its replicas to this build and rolls them back, one at a time, as described in
+# docs/reference/compatibility.md. A client submits commands throughout. None may be lost or run twice, and all replicas must reach the same
+# state. It does that with a new chain, and with one that has unsigned commands. Then it runs service.sh, format.sh and programs.sh.
 #
-# Usage: tests/released/run.sh [COMMIT...]. Without arguments, it tries every release, and then runs service.sh, format.sh and programs.sh.
-#
-# Builds those commits from the git history. RELEASED=DIR caches the builds for the next run. HOTSTUFF=FILE selects the binary to upgrade to,
-# and BASE_PORT=N sets the first of the 500 ports.
+# Usage: tests/released/run.sh, after dotnet build -c Release. Needs curl, jq and the git history, from which it builds the release.
+# RELEASED=DIR caches that build for the next run. HOTSTUFF=FILE selects the binary to upgrade to, and BASE_PORT=N the first of 500 ports.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 fail() { printf 'failed: %s\n' "$1" >&2; exit 1; }
@@ -16,6 +15,7 @@ new=${HOTSTUFF:-src/HotStuff.Host/bin/Release/net10.0/hotstuff}
 port=${BASE_PORT:-23000}
 files=$(mktemp -d)
 released=${RELEASED:-$files/released}
+old=$released/$release/hotstuff
 pids=()
 cleanup() {
   kill "${pids[@]}" || true
@@ -79,7 +79,7 @@ replace() {
     start_load
     finish_load "$1"
   done
-  # Fill the blocks, so that this build disseminates their commands separately. The old binaries must still receive complete blocks.
+  # Fill the blocks, so that the leaders disseminate their commands separately. Both binaries must be able to receive them.
   "$new" bench --payload 1024 --duration 1s --warmup 0 --genesis "$chain/genesis.json" > "$chain/load.log" 2>&1 || {
     cat "$chain/load.log"
     fail "full blocks failed after replica $1 changed its binary"
@@ -105,67 +105,46 @@ agree() {
 change_epoch() {
   local next=$chain/epoch-$2.json
   "$1" epoch draft --leaders "$3" --genesis "$chain/genesis.json" --out "$next"
-  local yes=()
-  # The first releases neither ask nor have this option.
-  [[ $("$1" epoch approve --help) != *--yes* ]] || yes=(--yes)
-  "$1" epoch approve "${yes[@]}" "$next" --key "$chain/replica-0.key" --key "$chain/replica-1.key" --key "$chain/replica-2.key" < /dev/null
+  "$1" epoch approve --yes "$next" --key "$chain/replica-0.key" --key "$chain/replica-1.key" --key "$chain/replica-2.key" < /dev/null
   "$1" epoch submit "$next" --genesis "$chain/genesis.json"
   visit
 }
 
-begin() {
-  build_release "$1" src/HotStuff.Host "$released/$1" "$files"
-  old=$released/$1/hotstuff
-  chain=$files/chain-$1
+found_new_chain() { "$old" keygen --replicas 4 --base-port "$port" --snapshot-blocks 16 --out "$chain" > /dev/null; }
+
+# No command creates such a chain, so this takes the genesis file and the keys of a stored one.
+found_unsigned_chain() {
+  mkdir "$chain"
+  tar -xzf tests/HotStuff.Program.Tests/Released/Data/format-7/unsigned.tar.gz -C "$chain" --strip-components 1 \
+    unsigned/genesis.json unsigned/replica-{0,1,2,3}.key
+  jq --argjson port "$port" '.validators[] |= (($port + .index) as $first | . + {opsPort: $first, consensusPort: ($first + 100),
+    clientPort: ($first + 200), httpPort: ($first + 300), commandPort: ($first + 400)})' "$chain/genesis.json" > "$chain/moved.json"
+  mv "$chain/moved.json" "$chain/genesis.json"
+}
+
+# try new|unsigned
+try() {
+  chain=$files/$1
   visits=0
-  "$old" keygen --replicas 4 --base-port "$port" --snapshot-blocks 16 --out "$chain" > /dev/null
+  "found_$1_chain"
   for i in 0 1 2 3; do start "$i" "$old"; done
   for i in 0 1 2 3; do wait_for "$i"; done
   visit
-}
-end() {
-  agree
-  for i in 0 1 2 3; do stop "$i"; done
-  printf 'passed: %s\n' "$1"
-}
-
-try_first_release() {
-  begin 3908e13
-  replace_all "$new"
-  replace 3 "$new" --empty
-  replace 3 "$old" --empty
-  replace_all "$old"
-  replace_all "$new"
-  change_epoch "$new" 1 shuffled
-  stop 3
-  if "$old" node --genesis "$chain/genesis.json" --key "$chain/replica-3.key" --data "$chain/data-3" > "$chain/refusal" 2>&1; then
-    fail '3908e13 does not support epochs, but started on the data of a later epoch'
-  fi
-  grep -q 'has format 2' "$chain/refusal" || { cat "$chain/refusal"; fail '3908e13 does not report that the data has a later format'; }
-  start 3 "$new"
-  wait_for 3
-  end '3908e13 was upgraded, rolled back and upgraded again, and changed its epoch'
-}
-
-try_release() {
-  begin "$1"
   change_epoch "$old" 1 shuffled
   replace_all "$new"
   replace 3 "$new" --empty
   change_epoch "$new" 2 reputation
   replace_all "$old"
   change_epoch "$old" 3 shuffled
-  end "$1 was upgraded and rolled back, with epoch changes in between"
+  agree
+  for i in 0 1 2 3; do stop "$i"; done
+  printf 'passed: the %s chain of %s was upgraded and rolled back, with epoch changes in between\n' "$1" "$release"
 }
 
-commits=("$@")
-[ $# -gt 0 ] || commits=(3908e13 beb443a c5f6b398 db3ea218 0b7eaef7 30dda76e 34d047e4)
-for commit in "${commits[@]}"; do
-  if [[ $commit == 3908e13* ]]; then try_first_release; else try_release "$commit"; fi
-done
-
-if [ $# -eq 0 ]; then
-  RELEASED=$released tests/released/service.sh
-  RELEASED=$released tests/released/format.sh
-  tests/released/programs.sh
-fi
+build_release src/HotStuff.Host "$released/$release" "$files"
+try new
+# The release must not fall back to plaintext, so that the test fails if the two cannot agree on TLS.
+HOTSTUFF__TLS=required try unsigned
+RELEASED=$released tests/released/service.sh
+RELEASED=$released tests/released/format.sh
+tests/released/programs.sh

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Four owners run the Settlement sample of a release. They upgrade to this build's libraries and roll back, one at a time, while all of them
+# Four owners run the Settlement sample of the last release. They upgrade to this build's libraries and roll back, one at a time, while all of them
 # pay. No payment may be lost or run twice.
 #
-# Usage: tests/released/service.sh [COMMIT], after dotnet build -c Release. Needs curl and jq. RELEASED, HOTSTUFF and BASE_PORT are as for
+# Usage: tests/released/service.sh, after dotnet build -c Release. Needs curl and jq. RELEASED, HOTSTUFF and BASE_PORT are as for
 # run.sh, and SETTLEMENT=DIR selects the build of the sample that supplies the libraries.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-source tests/released/consortium.sh "${1:-34d047e4}" Settlement
+source tests/released/consortium.sh Settlement
 
 id_of() { jq -r .authority "$(($1 % 4))"/*.member.json; }
 # An owner's payment N gives N cents to the next owner.
@@ -42,4 +42,4 @@ check old
 under_load replace_all old
 check new
 for i in 0 1 2 3; do stop "$i"; done
-printf 'passed: the service of %s was upgraded and rolled back during %d payments\n' "$commit" "$(cat responses-? | wc -l)"
+printf 'passed: the service of %s was upgraded and rolled back during %d payments\n' "$release" "$(cat responses-? | wc -l)"
