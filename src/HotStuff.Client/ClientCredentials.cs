@@ -21,8 +21,6 @@ public sealed class ClientCredentials : IDisposable
     /// <exception cref="ConfigurationProblemException">The grant names another key.</exception>
     internal ClientCredentials(ClientKey key, ClientGrant grant)
     {
-        ArgumentNullException.ThrowIfNull(key);
-        ArgumentNullException.ThrowIfNull(grant);
         File = new($"grant of {grant.Name}", file: null, keyFile: null, () => Combine(key, grant), HostRuntime.Default.Time);
         _keys.Enqueue(key);
     }
@@ -143,7 +141,6 @@ internal static class GrantFile
     /// <exception cref="ConfigurationProblemException">The file cannot be written.</exception>
     public static void Save(string path, ClientGrant grant)
     {
-        ArgumentNullException.ThrowIfNull(grant);
         var json = new JsonObject();
         foreach (var (key, value) in Fields(grant))
             json[key] = value;

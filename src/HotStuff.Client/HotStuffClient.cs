@@ -193,8 +193,6 @@ public sealed class HotStuffClient : IHotStuffClient
     internal static Task<IReadOnlyList<ProposalAnswer>> ProposeEpochAsync(
         ClientOptions options, NextEpoch next, TimeSpan timeout, CancellationToken cancellation = default)
     {
-        ArgumentNullException.ThrowIfNull(options);
-        ArgumentNullException.ThrowIfNull(next);
         var change = UnsafeByteOperations.UnsafeWrap(next.ToChange(options.Genesis.Limits).Encoded);
         return SendToValidatorsAsync(options, new ProposeEpoch { Change = change }, next, timeout, cancellation);
     }

@@ -63,7 +63,6 @@ internal sealed record RecoveredState(SafetyRecord Record, Block LastCommitted, 
     /// <summary>Collects the ancestors of a block for as long as each child is justified by statuses.</summary>
     public static IReadOnlyList<Block> AncestorsOf(Block last, Func<BlockId, Block?> find)
     {
-        ArgumentNullException.ThrowIfNull(find);
         var ancestors = new List<Block>();
         var block = last;
         while (block is { Justify.Statement.Phase: Phase.Status } && find(block.Parent) is { } parent)

@@ -1,5 +1,4 @@
 using HotStuff.Client;
-using HotStuff.Cluster;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace HotStuff.Hosting;

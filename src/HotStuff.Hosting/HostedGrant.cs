@@ -1,5 +1,4 @@
 using HotStuff.Client;
-using HotStuff.Cluster;
 using HotStuff.Transport;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;

@@ -1,5 +1,4 @@
 using HotStuff.Client;
-using HotStuff.Cluster;
 using HotStuff.StateMachine;
 using HotStuff.Typed;
 using Microsoft.AspNetCore.Mvc.ApiExplorer;
@@ -97,7 +96,6 @@ public static class HotStuffServiceCollectionExtensions
     internal static IServiceCollection AddReplica(
         this IServiceCollection services, Type stateMachine, Action<HotStuffReplicaOptions>? configure)
     {
-        ArgumentNullException.ThrowIfNull(services);
         if (services.Any(service => service.ServiceType == typeof(ReplicaService)))
             throw new InvalidOperationException("this host already has a replica; each replica in a process needs its own host");
 
@@ -123,7 +121,6 @@ public static class HotStuffServiceCollectionExtensions
 
     private static void AddWebDefaults(IServiceCollection services)
     {
-        ArgumentNullException.ThrowIfNull(services);
         if (services.Any(service => service.ServiceType == typeof(EndUsers)))
             return;
         services.AddHttpContextAccessor()

@@ -1,4 +1,3 @@
-using HotStuff.Cluster;
 using Microsoft.Extensions.DependencyInjection;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Trace;

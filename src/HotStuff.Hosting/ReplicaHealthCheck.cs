@@ -5,7 +5,6 @@ namespace HotStuff.Hosting;
 /// <summary>Reports liveness, or readiness as <c>/readyz</c> does.</summary>
 internal sealed class ReplicaHealthCheck(ReplicaService service, bool isReadiness) : IHealthCheck
 {
-    /// <inheritdoc/>
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         var (isRunning, readiness) = await service.LookAsync().WaitAsync(cancellationToken);

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
@@ -16,7 +15,6 @@ internal sealed record ByzantineContext(
     /// <summary>The context of a replica, with the validators, terms and keys of its own epoch.</summary>
     public static ByzantineContext Of(Replica replica)
     {
-        ArgumentNullException.ThrowIfNull(replica);
         var (committee, rules, leaders, signer, options) = replica.Setup;
         return new ByzantineContext(committee, rules, leaders, signer, replica, options);
     }

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using HotStuff.Consensus;
 using HotStuff.Simulation.Model;
 using HotStuff.StateMachine;
 

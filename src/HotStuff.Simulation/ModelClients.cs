@@ -1,6 +1,4 @@
 using System.Buffers.Binary;
-using HotStuff.Consensus;
-using HotStuff.Crypto;
 
 namespace HotStuff.Simulation;
 
@@ -16,13 +14,10 @@ internal sealed class ModelClientSigner : IClientSigner
         Client = ClientId.Of(chain, birth ?? Height.Genesis, _key);
     }
 
-    /// <inheritdoc/>
     public ClientId Client { get; init; }
 
-    /// <inheritdoc/>
     public ReadOnlyMemory<byte> PublicKey => _key;
 
-    /// <inheritdoc/>
     public Signature Sign(ReadOnlySpan<byte> statement) => new(SignatureOf(_key, statement));
 
     internal static byte[] SignatureOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> statement)
@@ -36,7 +31,6 @@ internal sealed class ModelClientSigner : IClientSigner
 /// <summary>Verifies <see cref="ModelClientSigner"/> signatures.</summary>
 internal sealed class ModelClientKeys : IClientKeys
 {
-    /// <inheritdoc/>
     public bool Verify(ReadOnlySpan<byte> sessionKey, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature) =>
         signature.SequenceEqual(ModelClientSigner.SignatureOf(sessionKey, message));
 }

@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using HotStuff.Consensus;
-using HotStuff.Crypto;
 
 namespace HotStuff.Simulation;
 
@@ -70,7 +68,6 @@ internal sealed class ModelEpochs(Committee committee) : IEpochChanges
         return hasLimit ? reader.Int32() : null;
     }
 
-    /// <inheritdoc/>
     public bool IsApproved(CommandSegment change)
     {
         if (TryRead(committee, change) is not { } read)

@@ -1,6 +1,4 @@
 using System.Buffers.Binary;
-using HotStuff.Consensus;
-using HotStuff.Crypto;
 
 namespace HotStuff.Simulation;
 
@@ -12,17 +10,13 @@ internal sealed class ModelScheme(Committee committee) : IQuorumScheme
 {
     private const int ShareSize = 8;
 
-    /// <inheritdoc/>
     public bool CombinesAtOnce => true;
 
-    /// <inheritdoc/>
     public bool VerifyShare(ReadOnlySpan<byte> statement, SignatureShare share) =>
         committee.Contains(share.Signer) && IsSignature(share.Signer, statement, share.Signature.Bytes.Span);
 
-    /// <inheritdoc/>
     public bool ProvesShare(ReadOnlySpan<byte> statement, SignatureShare share) => VerifyShare(statement, share);
 
-    /// <inheritdoc/>
     public CombineResult Combine(ReadOnlySpan<byte> statement, IReadOnlyList<SignatureShare> shares)
     {
         var bad = new List<ReplicaId>();
@@ -46,7 +40,6 @@ internal sealed class ModelScheme(Committee committee) : IQuorumScheme
         return new CombineResult.Combined(new Signature(combined));
     }
 
-    /// <inheritdoc/>
     public bool VerifyCombined(ReadOnlySpan<byte> statement, Signature combined)
     {
         var rest = combined.Bytes.Span;
@@ -95,20 +88,16 @@ internal sealed class ModelScheme(Committee committee) : IQuorumScheme
 /// <summary>The keys of a simulated replica.</summary>
 internal sealed class ModelSigner(ReplicaId replica) : IReplicaSigner
 {
-    /// <inheritdoc/>
     public ReplicaId Replica => replica;
 
-    /// <inheritdoc/>
     public Signature SignShare(ReadOnlySpan<byte> statement) => ModelScheme.Sign(replica, statement);
 
-    /// <inheritdoc/>
     public Signature Sign(ReadOnlySpan<byte> statement) => ModelScheme.Sign(replica, statement);
 }
 
 /// <summary>The identity keys of simulated replicas.</summary>
 internal sealed class ModelIdentityKeys : IIdentityKeys
 {
-    /// <inheritdoc/>
     public bool Verify(ReplicaId replica, ReadOnlySpan<byte> message, Signature signature) =>
         ModelScheme.IsSignature(replica, message, signature.Bytes.Span);
 }

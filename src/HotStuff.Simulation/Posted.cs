@@ -1,6 +1,3 @@
-using HotStuff.Consensus;
-using HotStuff.Crypto;
-
 namespace HotStuff.Simulation;
 
 /// <summary>A message in flight. Verification is deterministic, so its receivers share the result.</summary>

@@ -1,4 +1,3 @@
-using HotStuff.Consensus;
 using HotStuff.Simulation.Model;
 using HotStuff.Storage;
 

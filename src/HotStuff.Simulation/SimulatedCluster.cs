@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation;

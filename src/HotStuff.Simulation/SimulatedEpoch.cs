@@ -1,6 +1,3 @@
-using HotStuff.Consensus;
-using HotStuff.Crypto;
-
 namespace HotStuff.Simulation;
 
 /// <summary>A simulated epoch's configuration.</summary>

@@ -1,6 +1,3 @@
-using HotStuff.Consensus;
-using HotStuff.Crypto;
-
 namespace HotStuff.Simulation;
 
 /// <summary>The keys of a simulated committee.</summary>

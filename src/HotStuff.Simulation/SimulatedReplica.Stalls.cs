@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <content>The two queues of a node: verified messages wait in its mailbox, and effects wait for its disk.</content>

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using HotStuff.Consensus;
 using HotStuff.Signer;
 using HotStuff.StateMachine;
 
@@ -322,15 +321,12 @@ internal sealed class RecordedSigner(IReplicaSigner signer, ChainId chain) : IRe
 {
     private SigningRecord _record = SigningRecord.Empty;
 
-    /// <inheritdoc/>
     public ReplicaId Replica => signer.Replica;
 
     public int Refusals { get; private set; }
 
-    /// <inheritdoc/>
     public Signature SignShare(ReadOnlySpan<byte> statement) => MaySign(statement) ? signer.SignShare(statement) : Signature.None;
 
-    /// <inheritdoc/>
     public Signature Sign(ReadOnlySpan<byte> statement) => MaySign(statement) ? signer.Sign(statement) : Signature.None;
 
     private bool MaySign(ReadOnlySpan<byte> bytes)

@@ -55,7 +55,6 @@ internal sealed class WrittenSnapshot : IStateSnapshot
     /// <exception cref="InvalidDataException">The stream exceeds the maximum array length.</exception>
     public static ReadOnlyMemory<byte> ReadToEnd(Stream snapshot)
     {
-        ArgumentNullException.ThrowIfNull(snapshot);
         using var bytes = new MemoryStream();
         var buffer = new byte[64 * 1024];
         while (snapshot.Read(buffer) is > 0 and var read)

@@ -30,7 +30,6 @@ internal sealed class SegmentedBuffer : IBufferWriter<byte>
         }
     }
 
-    /// <inheritdoc/>
     public void Advance(int count)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(count);
@@ -38,14 +37,12 @@ internal sealed class SegmentedBuffer : IBufferWriter<byte>
         _used += count;
     }
 
-    /// <inheritdoc/>
     public Memory<byte> GetMemory(int sizeHint = 0)
     {
         Ensure(sizeHint);
         return _current.AsMemory(_used);
     }
 
-    /// <inheritdoc/>
     public Span<byte> GetSpan(int sizeHint = 0) => GetMemory(sizeHint).Span;
 
     private void Ensure(int sizeHint)

@@ -1,5 +1,4 @@
 using System.Globalization;
-using HotStuff.Consensus;
 using Microsoft.Win32.SafeHandles;
 using RocksDbSharp;
 

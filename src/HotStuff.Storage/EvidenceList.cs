@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Storage;
 
 /// <summary>Evidence in memory, within the bounds of <see cref="IEvidenceStore"/>. Thread-safe.</summary>
@@ -22,7 +20,6 @@ internal sealed class EvidenceList
     /// <summary>Returns the new index; null if rejected.</summary>
     public int? Add(Evidence evidence)
     {
-        ArgumentNullException.ThrowIfNull(evidence);
         lock (_gate)
         {
             var count = _counts.GetValueOrDefault((evidence.Culprit, evidence.Epoch));

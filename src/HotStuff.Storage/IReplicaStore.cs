@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Storage;
 
 /// <summary>Storage for the <see cref="SafetyRecord"/>.</summary>

@@ -1,6 +1,3 @@
-using System.Collections.Immutable;
-using HotStuff.Consensus;
-
 namespace HotStuff.Storage;
 
 /// <summary>Volatile store. Evicts the oldest committed blocks beyond a byte limit, but never the last. Thread-safe.</summary>
@@ -32,7 +29,6 @@ internal sealed class MemoryStore : IReplicaStore
         _retainedBytes = retainedBytes;
     }
 
-    /// <inheritdoc/>
     public Height CommittedHeight
     {
         get
@@ -42,7 +38,6 @@ internal sealed class MemoryStore : IReplicaStore
         }
     }
 
-    /// <inheritdoc/>
     public Height OldestHeight
     {
         get
@@ -52,16 +47,12 @@ internal sealed class MemoryStore : IReplicaStore
         }
     }
 
-    /// <inheritdoc/>
     public ISnapshotStore Snapshots { get; } = new MemorySnapshots();
 
-    /// <inheritdoc/>
     public IReadOnlyList<Evidence> Evidence => _evidence.All;
 
-    /// <inheritdoc/>
     public IReadOnlyList<Handover> Handovers => _handovers;
 
-    /// <inheritdoc/>
     public void Keep(Handover handover)
     {
         lock (_gate)
@@ -69,20 +60,16 @@ internal sealed class MemoryStore : IReplicaStore
         _evidence.EndEpoch();
     }
 
-    /// <inheritdoc/>
     public bool Keep(Evidence evidence) => _evidence.Add(evidence) is not null;
 
-    /// <inheritdoc/>
     public SafetyRecord? LoadRecord()
     {
         lock (_gate)
             return _record;
     }
 
-    /// <inheritdoc/>
     public void Persist(SafetyRecord record, params ReadOnlySpan<Block> blocks)
     {
-        ArgumentNullException.ThrowIfNull(record);
         lock (_gate)
         {
             _record = record;
@@ -91,7 +78,6 @@ internal sealed class MemoryStore : IReplicaStore
         }
     }
 
-    /// <inheritdoc/>
     public Block? Find(BlockId id)
     {
         if (id == _genesis.Id)
@@ -100,7 +86,6 @@ internal sealed class MemoryStore : IReplicaStore
             return _blocks.GetValueOrDefault(id);
     }
 
-    /// <inheritdoc/>
     public Block? FindCommitted(Height height)
     {
         if (height == Height.Genesis)
@@ -109,10 +94,8 @@ internal sealed class MemoryStore : IReplicaStore
             return _committed.GetValueOrDefault(height);
     }
 
-    /// <inheritdoc/>
     public void Put(IReadOnlyList<Block> blocks)
     {
-        ArgumentNullException.ThrowIfNull(blocks);
         lock (_gate)
         {
             foreach (var block in blocks)
@@ -120,7 +103,6 @@ internal sealed class MemoryStore : IReplicaStore
         }
     }
 
-    /// <inheritdoc/>
     public QuorumCertificate? LastCertificate
     {
         get
@@ -130,10 +112,8 @@ internal sealed class MemoryStore : IReplicaStore
         }
     }
 
-    /// <inheritdoc/>
     public void Commit(IReadOnlyList<Block> blocks) => Commit(blocks, certificate: null);
 
-    /// <inheritdoc/>
     public void Commit(IReadOnlyList<Block> blocks, QuorumCertificate? certificate)
     {
         lock (_gate)
@@ -155,7 +135,6 @@ internal sealed class MemoryStore : IReplicaStore
         }
     }
 
-    /// <inheritdoc/>
     public void Prune(Height below)
     {
         lock (_gate)
@@ -165,7 +144,6 @@ internal sealed class MemoryStore : IReplicaStore
         }
     }
 
-    /// <inheritdoc/>
     public void Restart(Block root)
     {
         lock (_gate)
@@ -183,7 +161,6 @@ internal sealed class MemoryStore : IReplicaStore
         }
     }
 
-    /// <inheritdoc/>
     public IReadOnlyList<Block> Uncommitted()
     {
         lock (_gate)

@@ -1,6 +1,3 @@
-using System.Collections.Immutable;
-using HotStuff.Consensus;
-
 namespace HotStuff.Storage;
 
 /// <summary>RocksDB store, opened by one process at a time. Thread-safe: writes are serialized and do not block lookups.</summary>
@@ -44,22 +41,16 @@ internal sealed class RocksDbStore : IReplicaStore
             _evidence.Load(EvidenceCodec.TryDecode(chain, encoded) ?? throw database.Damaged("its evidence is malformed"));
     }
 
-    /// <inheritdoc/>
     public Height CommittedHeight => _blocks.CommittedHeight;
 
-    /// <inheritdoc/>
     public Height OldestHeight => _blocks.OldestHeight;
 
-    /// <inheritdoc/>
     public bool WasStoppedCleanly => _database.WasStoppedCleanly;
 
-    /// <inheritdoc/>
     public ISnapshotStore Snapshots => _snapshots;
 
-    /// <inheritdoc/>
     public IReadOnlyList<Evidence> Evidence => _evidence.All;
 
-    /// <inheritdoc/>
     public IReadOnlyList<Handover> Handovers => _handovers;
 
     /// <summary>Opens or creates a store and binds it permanently to <paramref name="replica"/>, unless null.</summary>
@@ -84,10 +75,8 @@ internal sealed class RocksDbStore : IReplicaStore
         }
     }
 
-    /// <inheritdoc/>
     public SafetyRecord? LoadRecord() => _record.Load();
 
-    /// <inheritdoc/>
     public void Persist(SafetyRecord record, params ReadOnlySpan<Block> blocks)
     {
         var encoded = SafetyRecordCodec.Encode(_chain, record);
@@ -100,38 +89,30 @@ internal sealed class RocksDbStore : IReplicaStore
         }
     }
 
-    /// <inheritdoc/>
     public void Flush() => _database.Flush(_recordSurvives);
 
-    /// <inheritdoc/>
     public void TrustRecord(bool isLatest)
     {
         lock (_writing)
             _isRecordTrusted = isLatest;
     }
 
-    /// <inheritdoc/>
     public void Put(IReadOnlyList<Block> blocks)
     {
-        ArgumentNullException.ThrowIfNull(blocks);
         lock (_writing)
             _blocks.Put(blocks);
     }
 
-    /// <inheritdoc/>
     public QuorumCertificate? LastCertificate => _blocks.LastCertificate;
 
-    /// <inheritdoc/>
     public void Commit(IReadOnlyList<Block> blocks) => Commit(blocks, certificate: null);
 
-    /// <inheritdoc/>
     public void Commit(IReadOnlyList<Block> blocks, QuorumCertificate? certificate)
     {
         lock (_writing)
             _blocks.Commit(blocks, certificate);
     }
 
-    /// <inheritdoc/>
     public void Prune(Height below)
     {
         var end = below > CommittedHeight ? CommittedHeight : below;
@@ -144,14 +125,12 @@ internal sealed class RocksDbStore : IReplicaStore
             _files.FreeBelow(end);
     }
 
-    /// <inheritdoc/>
     public void Restart(Block root)
     {
         lock (_writing)
             _blocks.Restart(root, _recordSurvives);
     }
 
-    /// <inheritdoc/>
     public void Keep(Handover handover)
     {
         lock (_writing)
@@ -165,7 +144,6 @@ internal sealed class RocksDbStore : IReplicaStore
         }
     }
 
-    /// <inheritdoc/>
     public bool Keep(Evidence evidence)
     {
         lock (_writing)
@@ -179,13 +157,10 @@ internal sealed class RocksDbStore : IReplicaStore
         }
     }
 
-    /// <inheritdoc/>
     public Block? Find(BlockId id) => _blocks.Find(id);
 
-    /// <inheritdoc/>
     public Block? FindCommitted(Height height) => _blocks.FindCommitted(height);
 
-    /// <inheritdoc/>
     public IReadOnlyList<Block> Uncommitted()
     {
         lock (_writing)

@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Storage;
 
 /// <summary>Database keys, big-endian for numeric ordering.</summary>

@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Storage;
 
 /// <summary>Canonical encoding of a <see cref="SafetyRecord"/>. Checksummed, because a corrupt record could cause equivocation.</summary>
@@ -24,7 +22,6 @@ internal static class SafetyRecordCodec
     /// <summary>Encodes a record of <paramref name="chain"/>.</summary>
     public static byte[] Encode(ChainId chain, SafetyRecord record)
     {
-        ArgumentNullException.ThrowIfNull(record);
         var buffer = new byte[SizeBound(record)];
         var writer = new CanonicalWriter(buffer);
         writer.Tag(Tag);

@@ -1,4 +1,3 @@
-using HotStuff.Consensus;
 using RocksDbSharp;
 
 namespace HotStuff.Storage;
@@ -36,14 +35,12 @@ internal static class StoreErrors
 
     public static void ThrowUnlessAbove(Block root, Height committed)
     {
-        ArgumentNullException.ThrowIfNull(root);
         if (root.Height <= committed)
             throw new ArgumentException($"Block {root} is not above the last committed height {committed}.", nameof(root));
     }
 
     public static void ThrowUnlessNext(IReadOnlyList<Block> blocks, Height height, BlockId tip)
     {
-        ArgumentNullException.ThrowIfNull(blocks);
         foreach (var block in blocks)
         {
             if (block.Height != height.Next || block.Parent != tip)

@@ -1,4 +1,3 @@
-using HotStuff.Consensus;
 using RocksDbSharp;
 
 namespace HotStuff.Storage;

@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Storage;
 
 /// <summary>Uncommitted block ids by height. Not thread-safe.</summary>

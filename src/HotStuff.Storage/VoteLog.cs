@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
-using HotStuff.Consensus;
 using Microsoft.Win32.SafeHandles;
 using RocksDbSharp;
 

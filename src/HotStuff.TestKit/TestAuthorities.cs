@@ -75,11 +75,7 @@ public static class TestAuthorities
             statement => new Signature(SignatureAlgorithm.Ed25519.Sign(key, statement)));
     }
 
-    internal static byte[] SecretOf(string authority)
-    {
-        ArgumentNullException.ThrowIfNull(authority);
-        return SHA256.HashData(Encoding.UTF8.GetBytes($"hotstuff/test-authority/{authority}"));
-    }
+    internal static byte[] SecretOf(string authority) => SHA256.HashData(Encoding.UTF8.GetBytes($"hotstuff/test-authority/{authority}"));
 
     private static Key KeyOf(string authority, int replacements)
     {

@@ -299,7 +299,6 @@ public sealed class TypedClient
     private async Task<(TAnswer Answer, Receipt? Receipt)> SubmitCommandAsync<TAnswer>(
         ICommand<TAnswer> command, string? request, bool withReceipt, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(command);
         var isNamed = !string.IsNullOrEmpty(request);
         using var span = RequestSpan.Start("send", command);
         try
@@ -334,7 +333,6 @@ public sealed class TypedClient
     private async Task<(TAnswer Answer, long LastChange, Receipt? Receipt)> SubmitQueryAsync<TAnswer>(
         IQuery<TAnswer> query, bool withReceipt, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(query);
         using var span = RequestSpan.Start("read", query);
         try
         {

@@ -147,7 +147,6 @@ internal sealed class CommandPipeline : IDisposable
     public ValueTask SubmitManyAsync(
         ReadOnlyMemory<ReadOnlyMemory<byte>> commands, IResultSink sink, long tag, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(sink);
         foreach (var command in commands.Span)
         {
             if (command.Length > _limits.MaxCommandBytes)

@@ -80,7 +80,6 @@ internal sealed class EpochOperations(
 
     public Objection? Propose(NextEpoch next, IActorRef consensus)
     {
-        ArgumentNullException.ThrowIfNull(next);
         var known = epochs.Now;
         var current = known.Current;
         if (known.IsObserver)

@@ -32,7 +32,6 @@ internal sealed class FeedExchange(int self, Func<int> replicas, IActorRef feed)
     /// <summary>This node has a viewer.</summary>
     internal sealed record WatchedHere;
 
-    /// <inheritdoc/>
     protected override void PreStart()
     {
         _mediator.Tell(new Subscribe(FramesTopic, Self));
@@ -40,10 +39,8 @@ internal sealed class FeedExchange(int self, Func<int> replicas, IActorRef feed)
         feed.Tell(new FeedActor.ExchangeReady(Self));
     }
 
-    /// <inheritdoc/>
     protected override void PostStop() => feed.Tell(new FeedActor.ExchangeReady(ActorRefs.Nobody));
 
-    /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         switch (message)

@@ -32,13 +32,10 @@ internal sealed class HyperionOpsSerializer(ExtendedActorSystem system) : Serial
         .WithDisallowUnsafeType(true)
         .WithKnownTypes(Messages));
 
-    /// <inheritdoc/>
     public override int Identifier => WireIdentifier;
 
-    /// <inheritdoc/>
     public override string Manifest(object o) => o.GetType().Name;
 
-    /// <inheritdoc/>
     public override byte[] ToBinary(object obj)
     {
         using var bytes = new MemoryStream();

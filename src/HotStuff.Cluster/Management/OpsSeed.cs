@@ -22,10 +22,8 @@ internal sealed class OpsSeed : IOpsMember, IAsyncDisposable
         _ops = Begin();
     }
 
-    /// <inheritdoc/>
     public OpsSystem? Ops => _ops is { HasEnded: false } ops ? ops : null;
 
-    /// <inheritdoc/>
     public IReadOnlyList<ActorSystem> Systems => Ops is { } ops ? [ops.System] : [];
 
     /// <summary>Completes when the seed has left or was downed, unless it left to follow the other seeds into a new cluster.</summary>
@@ -38,7 +36,6 @@ internal sealed class OpsSeed : IOpsMember, IAsyncDisposable
     /// <exception cref="ConfigurationProblemException">The secret cannot be read.</exception>
     public static OpsSeed Start(NodeSettings settings, IReadOnlyList<string>? loggers = null)
     {
-        ArgumentNullException.ThrowIfNull(settings);
         var (host, port) = (settings.Ops.Host ?? "127.0.0.1", settings.Ops.Port == 0 ? DefaultPort : settings.Ops.Port);
         var security = SecurityOf(settings);
         return new OpsSeed(() => OpsSystem.Start(settings, host, port, [HostNames.WithPort(host, port)], loggers, "seed", security));
@@ -76,7 +73,6 @@ internal sealed class OpsSeed : IOpsMember, IAsyncDisposable
         };
     }
 
-    /// <inheritdoc/>
     public bool JoinOps()
     {
         lock (_lock)

@@ -9,11 +9,7 @@ internal static class AkkaLogs
     private static readonly TimeSpan DrainBound = TimeSpan.FromSeconds(2);
 
     /// <summary>Sets the level: debug, info, warning, error or off. Existing logging adapters keep their level.</summary>
-    public static void SetLevel(ActorSystem system, string level)
-    {
-        ArgumentNullException.ThrowIfNull(system);
-        system.EventStream.SetLogLevel(Logging.LogLevelFor(level));
-    }
+    public static void SetLevel(ActorSystem system, string level) => system.EventStream.SetLogLevel(Logging.LogLevelFor(level));
 
     /// <summary>
     /// Waits until the loggers have emptied their mailboxes. Call it before termination, or the line that explains the shutdown is lost.

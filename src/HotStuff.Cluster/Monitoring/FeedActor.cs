@@ -16,7 +16,6 @@ internal sealed class FeedActor(ClusterFeed feed, IActorRef consensus) : Untyped
     private long _tick;
     private long _watchedUntil = -1;
 
-    /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>Props of the actor.</summary>
@@ -28,7 +27,6 @@ internal sealed class FeedActor(ClusterFeed feed, IActorRef consensus) : Untyped
     /// <summary>Another node has a viewer.</summary>
     internal sealed record WatchedElsewhere;
 
-    /// <inheritdoc/>
     protected override void PreStart()
     {
         var self = Self;
@@ -37,7 +35,6 @@ internal sealed class FeedActor(ClusterFeed feed, IActorRef consensus) : Untyped
             StartFrames();
     }
 
-    /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         switch (message)

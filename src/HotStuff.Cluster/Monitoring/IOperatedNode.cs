@@ -39,7 +39,6 @@ internal interface IOperatedNode : IOpsMember
     /// <summary>The consensus system, for inspecting its actors, <see cref="TransportCounters"/> and <see cref="MailboxDrops"/>.</summary>
     ActorSystem ConsensusSystem { get; }
 
-    /// <inheritdoc/>
     IReadOnlyList<ActorSystem> IOpsMember.Systems => Ops is { } ops ? [ConsensusSystem, ops.System] : [ConsensusSystem];
 
     /// <summary>Whether the replica is paused (<see cref="Pause"/>).</summary>

@@ -4,9 +4,5 @@ namespace HotStuff.Cluster;
 internal static class PlainText
 {
     /// <summary>Replaces control characters with spaces. Line breaks could forge log lines, and escapes could control a terminal.</summary>
-    public static string Of(string text)
-    {
-        ArgumentNullException.ThrowIfNull(text);
-        return ControlCodes.ToSpaces(text);
-    }
+    public static string Of(string text) => ControlCodes.ToSpaces(text);
 }

@@ -23,7 +23,6 @@ internal sealed class NodeWatch(Action<string> failed) : UntypedActor
     /// <param name="Actor">The actor to watch.</param>
     public sealed record Guard(IActorRef Actor);
 
-    /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         switch (message)

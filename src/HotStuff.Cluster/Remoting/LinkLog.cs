@@ -19,13 +19,10 @@ internal sealed class LinkLog(IEnumerable<Address> peers) : UntypedActor
     /// <param name="peers">The peers; other addresses are untrusted and ignored.</param>
     public static Props Props(IEnumerable<Address> peers) => Akka.Actor.Props.Create(() => new LinkLog(peers));
 
-    /// <inheritdoc/>
     protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(RemotingLifecycleEvent));
 
-    /// <inheritdoc/>
     protected override void PostStop() => Context.System.EventStream.Unsubscribe(Self);
 
-    /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         switch (message)

@@ -9,10 +9,8 @@ namespace HotStuff.Signer;
 /// </summary>
 internal sealed class RemoteSigner(SignerLink link, ReplicaId replica, ReplicaPublicKeys keys) : IEpochSigner, IDisposable
 {
-    /// <inheritdoc/>
     public ReplicaId Replica => replica;
 
-    /// <inheritdoc/>
     public string Origin => $"{link.Address}";
 
     public SignerLink Link => link;
@@ -47,10 +45,8 @@ internal sealed class RemoteSigner(SignerLink link, ReplicaId replica, ReplicaPu
         }
     }
 
-    /// <inheritdoc/>
     public bool HasKeysOf(Validator validator) => keys.AreOf(validator);
 
-    /// <inheritdoc/>
     public IEpochSigner? Find(EpochConfiguration configuration, Validator validator, Epoch? last)
     {
         var wanted = ReplicaPublicKeys.Of(validator);
@@ -59,10 +55,8 @@ internal sealed class RemoteSigner(SignerLink link, ReplicaId replica, ReplicaPu
             : null;
     }
 
-    /// <inheritdoc/>
     public Signature SignShare(ReadOnlySpan<byte> statement) => Ask(SignerFrameKind.SignShare, statement);
 
-    /// <inheritdoc/>
     public Signature Sign(ReadOnlySpan<byte> statement) => Ask(SignerFrameKind.Sign, statement);
 
     /// <summary>Closes the link, which the signers of all epochs share.</summary>

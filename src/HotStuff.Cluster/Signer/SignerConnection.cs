@@ -42,7 +42,6 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningQu
                 : null;
     }
 
-    /// <inheritdoc/>
     public void Answer(uint id, Signature signature, SigningRefusal? refusal)
     {
         if (refusal is { } reason)
@@ -51,10 +50,8 @@ internal sealed class SignerConnection(Stream stream, SignerKeys keys, SigningQu
             _writer.Add(SignerFrameKind.Done, id, signature.Bytes.Span);
     }
 
-    /// <inheritdoc/>
     public void Flush() => _writer.Flush();
 
-    /// <inheritdoc/>
     public void Fail(HsmException problem) => hsm.Fail(problem);
 
     private void Serve(HsmWorkers workers)

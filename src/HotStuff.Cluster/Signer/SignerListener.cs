@@ -86,7 +86,6 @@ internal sealed class SignerListener : IDisposable
         return await SignerHandshake.AcceptAsync(connection, _certificate.Current, _token, bound.Token).ConfigureAwait(false);
     }
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         _stop.Cancel();

@@ -202,7 +202,6 @@ internal sealed class CommandSegment
     /// <summary>Enumerates commands as slices.</summary>
     public Enumerator GetEnumerator() => new(this);
 
-    /// <inheritdoc/>
     public override string ToString() => $"{Client}:{FirstSequence}+{Count}";
 
     /// <summary>Allocation-free command enumerator.</summary>

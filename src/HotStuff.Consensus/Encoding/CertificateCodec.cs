@@ -13,7 +13,6 @@ internal static class CertificateCodec
     /// <summary>Encodes a certificate.</summary>
     public static byte[] Encode(QuorumCertificate certificate)
     {
-        ArgumentNullException.ThrowIfNull(certificate);
         var statement = certificate.Statement;
         var signature = certificate.Signature.Bytes.Span;
         var encoded = new byte[FixedSize + signature.Length];

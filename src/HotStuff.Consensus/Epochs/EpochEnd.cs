@@ -12,7 +12,6 @@ internal readonly record struct EndStatement(Epoch Epoch, Height Height, BlockId
     public static EndStatement Of(ChainId chain, Block closing, CommandSegment change) =>
         new(closing.Epoch, closing.Height, closing.Id, Block.Opening(chain, closing).Id, change.BodyDigest);
 
-    /// <inheritdoc/>
     public override string ToString() => $"end of {Epoch} at {Height} {Closing}";
 }
 
@@ -21,10 +20,8 @@ internal readonly record struct EndStatement(Epoch Epoch, Height Height, BlockId
 /// <param name="Share">The partial signature over <see cref="SignedBytes.End"/>.</param>
 internal sealed record EndShare(EndStatement Statement, SignatureShare Share) : ConsensusMessage
 {
-    /// <inheritdoc/>
     public override ReplicaId From => Share.Signer;
 
-    /// <inheritdoc/>
     public override Epoch Epoch => Statement.Epoch;
 
     internal override MessageType Type => MessageType.EndShare;
@@ -44,7 +41,6 @@ internal sealed record EndCertificate(EndStatement Statement, Signature Signatur
     public QuorumCertificate Opening =>
         new(new VoteStatement(Epoch.Next, View.Genesis, Statement.Opening, Phase.Generic), Signature.None);
 
-    /// <inheritdoc/>
     public override string ToString() => $"certificate({Statement})";
 }
 
@@ -65,10 +61,8 @@ internal sealed record Handover(EndCertificate End, CommandSegment Change)
 /// <param name="Handover">The proof.</param>
 internal sealed record EpochEnd(ReplicaId Sender, Handover Handover) : ConsensusMessage
 {
-    /// <inheritdoc/>
     public override ReplicaId From => Sender;
 
-    /// <inheritdoc/>
     public override Epoch Epoch => Handover.End.Epoch;
 
     internal override MessageType Type => MessageType.EpochEnd;

@@ -14,7 +14,6 @@ internal static class HandoverCodec
     /// <summary>Encodes a handover.</summary>
     public static byte[] Encode(Handover handover)
     {
-        ArgumentNullException.ThrowIfNull(handover);
         var (statement, signature) = (handover.End.Statement, handover.End.Signature.Bytes);
         var buffer = new byte[1 + Tag.Length + 1 + 8 + 8 + (2 * Digest.Size) + 2 + signature.Length + handover.Change.Encoded.Length];
         var writer = new CanonicalWriter(buffer);

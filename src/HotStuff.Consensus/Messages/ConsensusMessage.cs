@@ -33,10 +33,8 @@ internal enum MessageType
 /// <param name="Signature">The proposer's signature over <see cref="SignedBytes.Proposal"/>.</param>
 internal sealed record Proposal(Block Block, TimeoutCertificate? EntryCertificate, Signature Signature) : ConsensusMessage
 {
-    /// <inheritdoc/>
     public override ReplicaId From => Block.Proposer;
 
-    /// <inheritdoc/>
     public override Epoch Epoch => Block.Epoch;
 
     /// <summary>The signed part, without the block.</summary>
@@ -50,10 +48,8 @@ internal sealed record Proposal(Block Block, TimeoutCertificate? EntryCertificat
 /// <param name="Share">The partial signature over <see cref="SignedBytes.Vote"/>.</param>
 internal sealed record Vote(VoteStatement Statement, SignatureShare Share) : ConsensusMessage
 {
-    /// <inheritdoc/>
     public override ReplicaId From => Share.Signer;
 
-    /// <inheritdoc/>
     public override Epoch Epoch => Statement.Epoch;
 
     internal override MessageType Type => MessageType.Vote;
@@ -72,10 +68,8 @@ internal sealed record Complaint(
     TimeoutCertificate? EntryCertificate,
     Vote? LastVote) : ConsensusMessage
 {
-    /// <inheritdoc/>
     public override ReplicaId From => Share.Signer;
 
-    /// <inheritdoc/>
     public override Epoch Epoch => Statement.Epoch;
 
     internal override MessageType Type => MessageType.Complaint;
@@ -90,10 +84,8 @@ internal sealed record Complaint(
 /// <param name="TimeoutCertificate">Highest TC, if it opens a later view or a takeover.</param>
 internal sealed record NextView(ReplicaId Sender, QuorumCertificate HighQc, TimeoutCertificate? TimeoutCertificate) : ConsensusMessage
 {
-    /// <inheritdoc/>
     public override ReplicaId From => Sender;
 
-    /// <inheritdoc/>
     public override Epoch Epoch => HighQc.Statement.Epoch;
 
     internal override MessageType Type => MessageType.NextView;

@@ -5,7 +5,6 @@ namespace HotStuff.Consensus;
 /// <param name="Number">Per-start nonce, which exposes stale responses.</param>
 internal sealed record Inquiry(ReplicaId Sender, UInt128 Number) : ConsensusMessage
 {
-    /// <inheritdoc/>
     public override ReplicaId From => Sender;
 
     /// <summary>
@@ -32,10 +31,8 @@ internal sealed record Inquiry(ReplicaId Sender, UInt128 Number) : ConsensusMess
 internal sealed record Recollection(
     ReplicaId Sender, UInt128 Number, HeldSignatures Held, QuorumCertificate HighQc, TimeoutCertificate? HighTc) : ConsensusMessage
 {
-    /// <inheritdoc/>
     public override ReplicaId From => Sender;
 
-    /// <inheritdoc/>
     public override Epoch Epoch => HighQc.Statement.Epoch;
 
     /// <summary>Whether the sender is neither recovering nor below its floor.</summary>

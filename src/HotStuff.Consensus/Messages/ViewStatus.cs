@@ -8,10 +8,8 @@ namespace HotStuff.Consensus;
 internal sealed record ViewStatus(View View, SignedStatus Signed, TimeoutCertificate EntryCertificate, SignedComplaint Complaint)
     : ConsensusMessage
 {
-    /// <inheritdoc/>
     public override ReplicaId From => Signed.Signer;
 
-    /// <inheritdoc/>
     public override Epoch Epoch => EntryCertificate.Statement.Epoch;
 
     internal override MessageType Type => MessageType.ViewStatus;
@@ -35,10 +33,8 @@ internal sealed record VotedBlock(View View, BlockId Block, ReplicaId Proposer, 
 /// <param name="Proposal">The proposal.</param>
 internal sealed record ForwardedProposal(ReplicaId Sender, Proposal Proposal) : ConsensusMessage
 {
-    /// <inheritdoc/>
     public override ReplicaId From => Sender;
 
-    /// <inheritdoc/>
     public override Epoch Epoch => Proposal.Epoch;
 
     internal override MessageType Type => MessageType.ForwardedProposal;

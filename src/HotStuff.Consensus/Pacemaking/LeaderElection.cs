@@ -31,7 +31,6 @@ internal interface ILeaderElection
 /// <summary>Replica v mod n leads view v.</summary>
 internal sealed class RoundRobin(Committee committee) : ILeaderElection
 {
-    /// <inheritdoc/>
     public string Name => ElectionName;
 
     internal const string ElectionName = "round-robin";
@@ -39,13 +38,10 @@ internal sealed class RoundRobin(Committee committee) : ILeaderElection
     /// <summary>The leader of <paramref name="view"/>, whether a QC or a TC opens it.</summary>
     public ReplicaId LeaderOf(View view) => committee.MemberAt((int)(view.Number % committee.Size));
 
-    /// <inheritdoc/>
     public ReplicaId LeaderAfter(Block tip) => LeaderOf(tip.View.Next);
 
-    /// <inheritdoc/>
     public ReplicaId LeaderAfterTimeout(View view) => LeaderOf(view);
 
-    /// <inheritdoc/>
     public ImmutableArray<Suspension> SuspensionsAfter(Block parent, View view) => [];
 }
 

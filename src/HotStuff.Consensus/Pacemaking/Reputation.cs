@@ -34,10 +34,8 @@ internal sealed class Reputation(Committee committee) : ILeaderElection
     /// <summary>Maximum failure count.</summary>
     public const int MaxFailures = 5;
 
-    /// <inheritdoc/>
     public string Name => "reputation";
 
-    /// <inheritdoc/>
     public ReplicaId LeaderAfter(Block tip)
     {
         var view = tip.View.Next;
@@ -53,10 +51,8 @@ internal sealed class Reputation(Committee committee) : ILeaderElection
         return leading[(int)(view.Number % leading.Count)];
     }
 
-    /// <inheritdoc/>
     public ReplicaId LeaderAfterTimeout(View view) => committee.MemberAt((int)(view.Number % committee.Size));
 
-    /// <inheritdoc/>
     public ImmutableArray<Suspension> SuspensionsAfter(Block parent, View view)
     {
         var skipped = Math.Min(view.Number - parent.View.Number - 1, committee.Size);

@@ -28,13 +28,10 @@ internal sealed class Shuffled(Committee committee) : ILeaderElection
 
     private readonly RoundOrder _rounds = new(committee);
 
-    /// <inheritdoc/>
     public string Name => "shuffled";
 
-    /// <inheritdoc/>
     public bool AllowsTakeover => true;
 
-    /// <inheritdoc/>
     public ReplicaId LeaderAfter(Block tip)
     {
         var (order, deputy) = (_rounds.Of(tip.View.Next), LeaderAfterTimeout(tip.View.Next));
@@ -57,14 +54,11 @@ internal sealed class Shuffled(Committee committee) : ILeaderElection
         bool MayLead(ReplicaId replica) => replica != deputy && replica != tip.Proposer && !IsSuspended(tip, replica);
     }
 
-    /// <inheritdoc/>
     public ReplicaId LeaderAfterTimeout(View view) => _rounds.Of(view)[_rounds.PlaceOf(view)];
 
-    /// <inheritdoc/>
     public ImmutableArray<Suspension> SuspensionsAfter(Block parent, View view) =>
         SuspensionsAfter(parent, view, LeaderAfter(parent), parentFinished: true);
 
-    /// <inheritdoc/>
     public ImmutableArray<Suspension> SuspensionsAfter(Block parent, View view, ReplicaId proposer, bool parentFinished)
     {
         var failed = Failed(parent, view, proposer, parentFinished);

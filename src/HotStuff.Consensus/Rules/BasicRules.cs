@@ -15,24 +15,18 @@ namespace HotStuff.Consensus;
 /// </remarks>
 internal sealed class BasicRules : IProtocolRules
 {
-    /// <inheritdoc/>
     public string Name => "basic";
 
-    /// <inheritdoc/>
     public IReadOnlyList<Phase> Phases { get; } = [Phase.Prepare, Phase.PreCommit, Phase.Commit];
 
-    /// <inheritdoc/>
     public bool WaitsAfterTimeout => false;
 
-    /// <inheritdoc/>
     public bool MayVote(Block block, QuorumCertificate @lock, BlockTree tree) =>
         Decisions.SafeNode(block.Justify.View.Number, @lock.View.Number, extendsLock: tree.Extends(block.Parent, @lock.Block));
 
-    /// <inheritdoc/>
     public QuorumCertificate LockAfter(QuorumCertificate seen, QuorumCertificate @lock, BlockTree tree) =>
         Decisions.Locks((byte)seen.Statement.Phase) && Decisions.MovesLock(seen.View.Number, @lock.View.Number) ? seen : @lock;
 
-    /// <inheritdoc/>
     public Block? CommitAfter(QuorumCertificate seen, BlockTree tree) =>
         Decisions.Decides((byte)seen.Statement.Phase) ? tree.Find(seen.Block) : null;
 }

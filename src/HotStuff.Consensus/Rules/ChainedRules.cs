@@ -16,25 +16,19 @@ namespace HotStuff.Consensus;
 /// </remarks>
 internal sealed class ChainedRules : IProtocolRules
 {
-    /// <inheritdoc/>
     public string Name => "chained";
 
-    /// <inheritdoc/>
     public IReadOnlyList<Phase> Phases { get; } = [Phase.Generic];
 
-    /// <inheritdoc/>
     public bool WaitsAfterTimeout => false;
 
-    /// <inheritdoc/>
     public bool MayVote(Block block, QuorumCertificate @lock, BlockTree tree) =>
         Decisions.SafeNode(block.Justify.View.Number, @lock.View.Number, extendsLock: tree.Extends(block.Parent, @lock.Block));
 
-    /// <inheritdoc/>
     public QuorumCertificate LockAfter(QuorumCertificate seen, QuorumCertificate @lock, BlockTree tree) =>
         tree.Find(seen.Block) is { Justify: var candidate }
         && Decisions.MovesLock(candidate.View.Number, @lock.View.Number) ? candidate : @lock;
 
-    /// <inheritdoc/>
     public Block? CommitAfter(QuorumCertificate seen, BlockTree tree) =>
         tree.Find(seen.Block) is { } third
         && tree.ParentOf(third) is { } second

@@ -10,25 +10,19 @@ namespace HotStuff.Consensus;
 /// </remarks>
 internal sealed class FastRules : IProtocolRules
 {
-    /// <inheritdoc/>
     public string Name => "fast";
 
-    /// <inheritdoc/>
     public IReadOnlyList<Phase> Phases { get; } = [Phase.Generic];
 
-    /// <inheritdoc/>
     public bool WaitsAfterTimeout => false;
 
-    /// <inheritdoc/>
     public bool CommitsInOneRound => true;
 
     /// <summary>Always true: justifies are checked before blocks enter the tree.</summary>
     public bool MayVote(Block block, QuorumCertificate @lock, BlockTree tree) => true;
 
-    /// <inheritdoc/>
     public QuorumCertificate LockAfter(QuorumCertificate seen, QuorumCertificate @lock, BlockTree tree) => @lock;
 
-    /// <inheritdoc/>
     public Block? CommitAfter(QuorumCertificate seen, BlockTree tree) =>
         seen.Statement.Phase == Phase.Generic ? tree.Find(seen.Block) : null;
 }

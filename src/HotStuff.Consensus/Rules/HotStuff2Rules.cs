@@ -13,24 +13,18 @@ namespace HotStuff.Consensus;
 /// </remarks>
 internal sealed class HotStuff2Rules : IProtocolRules
 {
-    /// <inheritdoc/>
     public string Name => "hotstuff2";
 
-    /// <inheritdoc/>
     public IReadOnlyList<Phase> Phases { get; } = [Phase.Generic];
 
-    /// <inheritdoc/>
     public bool WaitsAfterTimeout => true;
 
-    /// <inheritdoc/>
     public bool MayVote(Block block, QuorumCertificate @lock, BlockTree tree) =>
         Decisions.NotBelowLock(block.Justify.View.Number, @lock.View.Number);
 
-    /// <inheritdoc/>
     public QuorumCertificate LockAfter(QuorumCertificate seen, QuorumCertificate @lock, BlockTree tree) =>
         Decisions.MovesLock(seen.View.Number, @lock.View.Number) ? seen : @lock;
 
-    /// <inheritdoc/>
     public Block? CommitAfter(QuorumCertificate seen, BlockTree tree) =>
         tree.Find(seen.Block) is { } second
         && tree.ParentOf(second) is { } first

@@ -57,11 +57,7 @@ internal sealed class Block
     }
 
     /// <summary>Maximum bytes excluding the payload.</summary>
-    public static int MaxOverheadOf(ProtocolLimits limits)
-    {
-        ArgumentNullException.ThrowIfNull(limits);
-        return MaxOverhead + (limits.TimedBlocks ? TimeSize : 0);
-    }
+    public static int MaxOverheadOf(ProtocolLimits limits) => MaxOverhead + (limits.TimedBlocks ? TimeSize : 0);
 
     /// <summary>Proposal epoch.</summary>
     public Epoch Epoch { get; }
@@ -265,7 +261,6 @@ internal sealed class Block
         return new Epoch(reader.Int64());
     }
 
-    /// <inheritdoc/>
     public override string ToString() => $"{Id} {View} {Height}";
 
     private static Digest DigestOf(IReadOnlyList<CommandSegment> segments, byte version) =>

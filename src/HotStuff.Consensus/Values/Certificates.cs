@@ -25,7 +25,6 @@ internal readonly record struct Step(View View, Phase Phase) : IComparable<Step>
     /// <summary>The least step after this one.</summary>
     public Step Next => this with { Phase = Phase + 1 };
 
-    /// <inheritdoc/>
     public int CompareTo(Step other) => View == other.View ? (int)Phase - (int)other.Phase : View.CompareTo(other.View);
 
     /// <summary>Earlier than.</summary>
@@ -40,7 +39,6 @@ internal readonly record struct Step(View View, Phase Phase) : IComparable<Step>
     /// <summary>Later than or the same.</summary>
     public static bool operator >=(Step left, Step right) => left.CompareTo(right) >= 0;
 
-    /// <inheritdoc/>
     public override string ToString() => Phase == Phase.Generic ? $"{View}" : $"{View} {Phase}";
 }
 
@@ -50,14 +48,12 @@ internal readonly record struct VoteStatement(Epoch Epoch, View View, BlockId Bl
     /// <summary>View and phase.</summary>
     public Step Step => new(View, Phase);
 
-    /// <inheritdoc/>
     public override string ToString() => $"{View} {Block}{(Phase == Phase.Generic ? "" : $" {Phase}")}";
 }
 
 /// <summary>Signed content of a complaint.</summary>
 internal readonly record struct ComplaintStatement(Epoch Epoch, View View)
 {
-    /// <inheritdoc/>
     public override string ToString() => View.ToString();
 }
 
@@ -75,7 +71,6 @@ internal sealed record QuorumCertificate(VoteStatement Statement, Signature Sign
     /// <summary>Certified block.</summary>
     public BlockId Block => Statement.Block;
 
-    /// <inheritdoc/>
     public override string ToString() => $"QC({Statement})";
 }
 
@@ -87,6 +82,5 @@ internal sealed record TimeoutCertificate(ComplaintStatement Statement, Signatur
     /// <summary>Abandoned view.</summary>
     public View View => Statement.View;
 
-    /// <inheritdoc/>
     public override string ToString() => $"TC({Statement})";
 }

@@ -7,7 +7,6 @@ namespace HotStuff.Consensus;
 /// <param name="Snapshot">Manifest digest, covering all bytes.</param>
 internal readonly record struct CheckpointStatement(Epoch Epoch, Height Height, BlockId Block, Digest Snapshot)
 {
-    /// <inheritdoc/>
     public override string ToString() => $"{Height} {Block} snapshot {Snapshot}";
 }
 
@@ -26,6 +25,5 @@ internal sealed record CheckpointCertificate(CheckpointStatement Statement, Sign
     /// <summary>Last included block's height.</summary>
     public Height Height => Statement.Height;
 
-    /// <inheritdoc/>
     public override string ToString() => $"checkpoint({Statement})";
 }

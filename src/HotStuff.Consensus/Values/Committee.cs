@@ -95,11 +95,9 @@ internal sealed record Committee
     /// <summary>The validator at a position, 0 to n-1.</summary>
     public ReplicaId MemberAt(int position) => _members.IsEmpty ? new ReplicaId(position) : _members[position];
 
-    /// <inheritdoc/>
     public bool Equals(Committee? other) =>
         other is not null && Chain == other.Chain && Epoch == other.Epoch && Size == other.Size && Resilience == other.Resilience
         && HistoryId == other.HistoryId && _members.SequenceEqual(other._members);
 
-    /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Chain, Epoch, Size);
 }

@@ -15,13 +15,10 @@ internal readonly struct Signature : IEquatable<Signature>
     /// <summary>The bytes themselves.</summary>
     public ReadOnlyMemory<byte> Bytes { get; }
 
-    /// <inheritdoc/>
     public bool Equals(Signature other) => Bytes.Span.SequenceEqual(other.Bytes.Span);
 
-    /// <inheritdoc/>
     public override bool Equals(object? obj) => obj is Signature other && Equals(other);
 
-    /// <inheritdoc/>
     public override int GetHashCode()
     {
         var hash = new HashCode();

@@ -37,7 +37,6 @@ internal sealed record StatusCertificate(View View, ImmutableArray<SignedStatus>
     /// <summary>Reads a justify's statuses without verifying; null if malformed.</summary>
     public static StatusCertificate? TryRead(QuorumCertificate justify)
     {
-        ArgumentNullException.ThrowIfNull(justify);
         if (justify.Statement.Phase != Phase.Status)
             return null;
         var encoded = justify.Signature.Bytes;
@@ -69,9 +68,6 @@ internal sealed record StatusCertificate(View View, ImmutableArray<SignedStatus>
     public static IReadOnlyList<VotedBlock>? Choose(
         IReadOnlyCollection<SignedStatus> statuses, Committee committee, ILeaderElection leaders)
     {
-        ArgumentNullException.ThrowIfNull(statuses);
-        ArgumentNullException.ThrowIfNull(committee);
-        ArgumentNullException.ThrowIfNull(leaders);
         var highest = statuses.Max(status => status.Last?.View) ?? View.Genesis;
         var named = statuses.Where(status => status.Last?.View == highest).ToList();
         var hasTwoBlocks = named.DistinctBy(status => status.Last!.Block).Skip(1).Any();
@@ -86,7 +82,6 @@ internal sealed record StatusCertificate(View View, ImmutableArray<SignedStatus>
     /// <summary>Whether the statuses permit this parent and name only blocks of rightful leaders.</summary>
     public bool Allows(VoteStatement parent, Committee committee, ILeaderElection leaders)
     {
-        ArgumentNullException.ThrowIfNull(leaders);
         return Statuses.Select(status => status.Last).OfType<VotedBlock>()
                 .All(last => last.View < View && leaders.LeaderAfterTimeout(last.View) == last.Proposer)
             && Choose(Statuses, committee, leaders) is { } choices
@@ -96,11 +91,8 @@ internal sealed record StatusCertificate(View View, ImmutableArray<SignedStatus>
     }
 
     /// <summary>The justify of a block that extends <paramref name="parent"/>.</summary>
-    public QuorumCertificate Justify(Block parent)
-    {
-        ArgumentNullException.ThrowIfNull(parent);
-        return new QuorumCertificate(new VoteStatement(parent.Epoch, parent.View, parent.Id, Phase.Status), new Signature(Encode()));
-    }
+    public QuorumCertificate Justify(Block parent) =>
+        new QuorumCertificate(new VoteStatement(parent.Epoch, parent.View, parent.Id, Phase.Status), new Signature(Encode()));
 
     private byte[] Encode()
     {

@@ -17,6 +17,5 @@ internal sealed class Verified<T>
     /// <summary>Checked value.</summary>
     public T Value { get; }
 
-    /// <inheritdoc/>
     public override string ToString() => Value.ToString() ?? typeof(T).Name;
 }

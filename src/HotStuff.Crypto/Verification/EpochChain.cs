@@ -47,7 +47,6 @@ internal sealed class EpochChain
     /// <summary>Verifies the latest epoch's handover and appends the next epoch; null if invalid.</summary>
     public EpochChain? Follow(Handover handover)
     {
-        ArgumentNullException.ThrowIfNull(handover);
         return handover.End.Epoch == Latest.Epoch && _epochs[^1].After(handover, IsSigned) is { } next
             ? new EpochChain(_epochs.Add(next), _handovers.Add(handover))
             : null;

@@ -54,7 +54,6 @@ internal sealed partial class MessageVerifier
         string? machine,
         IEnumerable<EpochConfiguration>? earlier = null)
     {
-        ArgumentNullException.ThrowIfNull(configuration);
         if ((before?.Epoch.Next ?? Epoch.Genesis) != configuration.Epoch)
             throw new ArgumentException($"{before?.ToString() ?? "nothing"} comes before {configuration.Epoch}", nameof(before));
         shares ??= new ShareCache();

@@ -1,6 +1,5 @@
 using System.Collections;
 using Akka.Event;
-using HotStuff.Cluster;
 using HotStuff.Crypto;
 using Microsoft.Extensions.Logging;
 using LogLevel = Microsoft.Extensions.Logging.LogLevel;

@@ -19,10 +19,8 @@ internal sealed class LogLevelOverride : IPostConfigureOptions<LoggerFilterOptio
     private LogLevel? _level;
     private bool _silencesHost;
 
-    /// <inheritdoc/>
     public string Name => Options.DefaultName;
 
-    /// <inheritdoc/>
     public IChangeToken GetChangeToken() => _changed;
 
     public void Set(LogLevel level)
@@ -38,7 +36,6 @@ internal sealed class LogLevelOverride : IPostConfigureOptions<LoggerFilterOptio
         Reload();
     }
 
-    /// <inheritdoc/>
     public void PostConfigure(string? name, LoggerFilterOptions options)
     {
         if (_level is { } level)

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
-using HotStuff.Cluster;
 
 namespace HotStuff.Hosting;
 

@@ -1,4 +1,3 @@
-using HotStuff.Cluster;
 using HotStuff.Operator;
 using Microsoft.Extensions.Logging;
 
@@ -13,7 +12,6 @@ internal sealed class ReplicaLog(ILoggerFactory host, string replica, string lev
     private readonly Broadcast<string> _lines = new(ILogControl.MaxPast);
     private volatile string _level = level;
 
-    /// <inheritdoc/>
     public string Level
     {
         get => _level;
@@ -24,18 +22,14 @@ internal sealed class ReplicaLog(ILoggerFactory host, string replica, string lev
         }
     }
 
-    /// <inheritdoc/>
     public ILogger CreateLogger(string categoryName) => new Logger(this, host.CreateLogger(categoryName));
 
-    /// <inheritdoc/>
     public void AddProvider(ILoggerProvider provider) => host.AddProvider(provider);
 
-    /// <inheritdoc/>
     public IAsyncEnumerable<string> TailAsync(int past, CancellationToken cancellation = default) => _lines.WatchAsync(past, cancellation);
 
     IReadOnlyList<string> ILogControl.Peek(int past) => _lines.Latest(past);
 
-    /// <inheritdoc/>
     public void Note(string line) => CreateLogger(HostedReplica.LogCategory).OperatorNote(PlainText.Of(line));
 
     /// <summary>Does nothing: the loggers are the host's.</summary>

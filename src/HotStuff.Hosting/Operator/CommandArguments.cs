@@ -1,5 +1,3 @@
-using HotStuff.Cluster;
-
 namespace HotStuff.Operator;
 
 /// <summary>A command's validated arguments.</summary>

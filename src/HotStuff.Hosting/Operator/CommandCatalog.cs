@@ -10,7 +10,6 @@ internal sealed class CommandCatalog(IReadOnlyList<ICommandPalette> palettes)
     /// <exception cref="CommandProblemException">The command is unknown, or its arguments are invalid.</exception>
     public (OperatorCommand Command, CommandArguments Arguments) Find(IReadOnlyList<string> words)
     {
-        ArgumentNullException.ThrowIfNull(words);
         var names = string.Join(", ", Palettes.Select(known => known.Name));
         if (words.Count == 0)
             throw CommandProblemException.Usage($"a command is needed; it begins with one of {names}");
@@ -30,7 +29,6 @@ internal sealed class CommandCatalog(IReadOnlyList<ICommandPalette> palettes)
     public async Task<CommandAnswer> RunAsync(
         IReadOnlyList<string> words, OperatorContext context, string caller, CancellationToken cancellation)
     {
-        ArgumentNullException.ThrowIfNull(context);
         var (command, arguments) = Find(words);
         // Log changes. A command whose operand is omitted only shows the current value, so it is not logged.
         if (command.Changes && (command.Operand is null || arguments.Operand is not null))

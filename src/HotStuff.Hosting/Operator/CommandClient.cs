@@ -13,7 +13,6 @@ namespace HotStuff.Operator;
 /// <param name="Security">The certificates; null: no TLS.</param>
 internal sealed record CommandEndpoint(string Host, int Port, string? Token = null, CommandSecurity? Security = null)
 {
-    /// <inheritdoc/>
     public override string ToString() => Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";
 }
 
@@ -74,7 +73,6 @@ internal sealed class CommandClient : IAsyncDisposable
     /// <exception cref="CommandConnectionException">The node is unreachable or denies access.</exception>
     public static async Task<CommandClient> ConnectAsync(CommandEndpoint endpoint, CancellationToken cancellation = default)
     {
-        ArgumentNullException.ThrowIfNull(endpoint);
         using var bound = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         bound.CancelAfter(ConnectBound);
         Socket? socket = null;
@@ -110,7 +108,6 @@ internal sealed class CommandClient : IAsyncDisposable
     /// <exception cref="CommandConnectionException">The connection broke.</exception>
     public async Task<CommandResult?> RunAsync(IReadOnlyList<string> words, Action<string> onLine, CancellationToken cancellation = default)
     {
-        ArgumentNullException.ThrowIfNull(onLine);
         try
         {
             if (!await _frames.WriteAsync<CallerMessage>(new CallerMessage.Run([.. words]), FrameChannel.MaxCallerFrame, cancellation))
@@ -144,7 +141,6 @@ internal sealed class CommandClient : IAsyncDisposable
         }
     }
 
-    /// <inheritdoc/>
     public ValueTask DisposeAsync() => _stream.DisposeAsync();
 
     private async Task GreetAsync(string? token, CancellationToken cancellation)

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using HotStuff.Cluster;
 using HotStuff.Crypto;
 using HotStuff.Transport;
 
@@ -50,7 +49,6 @@ internal sealed class CommandHost : IAsyncDisposable
     public static async Task<CommandHost> StartAsync(
         CommandHostOptions options, CommandCatalog catalog, OperatorContext context, CancellationToken cancellation = default)
     {
-        ArgumentNullException.ThrowIfNull(options);
         var node = context.Member as IOperatedNode;
         var hasCredentials = options.Token is not null || options.Security is { AsksForCertificate: true };
         var generated = hasCredentials ? null : NodeToken.Open(node?.DataDirectory, TokenChallenge.Section);

@@ -1,4 +1,3 @@
-using HotStuff.Cluster;
 using HotStuff.Crypto;
 
 namespace HotStuff.Operator;
@@ -40,7 +39,6 @@ internal sealed record CommandHostOptions
     /// <exception cref="ConfigurationProblemException">A file is unusable.</exception>
     public static CommandHostOptions From(CommandSettings settings, int port)
     {
-        ArgumentNullException.ThrowIfNull(settings);
         if (settings.CertificateFile is null != settings.CertificateKeyFile is null)
             throw Missing(
                 settings.CertificateFile is null ? "certificate-file" : "certificate-key-file",

@@ -42,7 +42,6 @@ internal sealed class CommandSecurity : IDisposable
     /// <summary>A one-line problem with this side's certificate or the trusted ones, or null.</summary>
     internal string? Problem() => _own?.Problem() ?? _trusted?.Problem();
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         _own?.Dispose();

@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Text;
-using HotStuff.Cluster;
 using HotStuff.Transport;
 
 namespace HotStuff.Operator;

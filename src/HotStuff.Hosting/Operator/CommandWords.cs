@@ -6,16 +6,12 @@ namespace HotStuff.Operator;
 internal static partial class CommandWords
 {
     /// <summary>Splits a line into words, respecting single and double quotes.</summary>
-    public static IReadOnlyList<string> Split(string line)
-    {
-        ArgumentNullException.ThrowIfNull(line);
-        return [.. Word().Matches(line).Select(word => string.Concat(word.Groups["part"].Captures))];
-    }
+    public static IReadOnlyList<string> Split(string line) =>
+        [.. Word().Matches(line).Select(word => string.Concat(word.Groups["part"].Captures))];
 
     /// <summary>Sorted completions of a line's last word. <paramref name="further"/> adds first words besides palette names.</summary>
     public static IReadOnlyList<string> Completions(CommandCatalog catalog, string line, params IEnumerable<string> further)
     {
-        ArgumentNullException.ThrowIfNull(catalog);
         var words = Split(line);
         var begun = line.Length > 0 && !char.IsWhiteSpace(line[^1]) && words.Count > 0 ? words[^1] : "";
         string[] before = begun.Length > 0 ? [.. words.SkipLast(1)] : [.. words];
@@ -32,7 +28,6 @@ internal static partial class CommandWords
     /// <exception cref="CommandProblemException">There is no such palette.</exception>
     public static IEnumerable<string> Help(CommandCatalog catalog, string? name)
     {
-        ArgumentNullException.ThrowIfNull(catalog);
         var palettes = catalog.Palettes.Where(palette => name is null || palette.Name == name).ToArray();
         if (palettes.Length == 0)
             throw CommandProblemException.Usage(

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using HotStuff.Cluster;
 
 namespace HotStuff.Operator;
 

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using HotStuff.Cluster;
 
 namespace HotStuff.Operator;
 
@@ -14,7 +13,6 @@ internal static class ResultText
     /// <summary>Formats a result. Data that do not match its shape are omitted.</summary>
     public static IEnumerable<string> Lines(CommandResult result)
     {
-        ArgumentNullException.ThrowIfNull(result);
         var lines = result.Shape switch
         {
             ResultShape.Lines => WithRemarks(Items(result.Data).Select(Shown), result.Remarks ?? []),

@@ -1,4 +1,3 @@
-using HotStuff.Cluster;
 using Microsoft.Extensions.Logging;
 
 namespace HotStuff.Hosting;
@@ -61,7 +60,6 @@ internal sealed class HostedReplica(ReplicaNode node, NodeServices services) : I
         _isGivenUp = false;
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await services.DisposeAsync();

@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using HotStuff.Cluster;
 using HotStuff.Crypto;
 using HotStuff.Operator;
 using HotStuff.Transport;

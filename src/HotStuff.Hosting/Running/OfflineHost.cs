@@ -1,4 +1,3 @@
-using HotStuff.Cluster;
 using HotStuff.Offline;
 using HotStuff.StateMachine;
 using HotStuff.Storage;

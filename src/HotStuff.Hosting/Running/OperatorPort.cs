@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
-using HotStuff.Cluster;
 using HotStuff.Operator;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;

@@ -1,4 +1,3 @@
-using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Signer;

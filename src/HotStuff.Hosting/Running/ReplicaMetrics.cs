@@ -1,4 +1,3 @@
-using HotStuff.Cluster;
 using HotStuff.Web;
 
 namespace HotStuff.Hosting;
@@ -20,7 +19,6 @@ internal sealed class ReplicaMetrics : IAsyncDisposable
         _refreshing = RefreshAsync(replica.Metrics ?? _own!, _ended.Token);
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await _ended.CancelAsync();

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using HotStuff.Cluster;
 using HotStuff.StateMachine;
 using HotStuff.Storage;
 using HotStuff.Typed;
@@ -62,7 +61,6 @@ internal sealed class ReplicaService(
         return noReplica is null ? (false, new Readiness($"the replica is not running")) : (true, Readiness.Ready);
     }
 
-    /// <inheritdoc/>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         await CallerContext.LeaveAsync();
@@ -119,7 +117,6 @@ internal sealed class ReplicaService(
         _ = StopHostWithReplicaAsync(_replica.Node);
     }
 
-    /// <inheritdoc/>
     public async Task StopAsync(CancellationToken cancellationToken)
     {
         await CallerContext.LeaveAsync();
@@ -137,7 +134,6 @@ internal sealed class ReplicaService(
         }
     }
 
-    /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
         await CallerContext.LeaveAsync();
@@ -154,7 +150,6 @@ internal sealed class ReplicaService(
             _log.HasFailed(_replica!.Label, reason);
     }
 
-    /// <inheritdoc/>
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
     private List<BackgroundService> WorkersThatStopTheHost() =>

@@ -1,4 +1,3 @@
-using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Operator;
 using HotStuff.StateMachine;

@@ -1,4 +1,3 @@
-using HotStuff.Cluster;
 using HotStuff.Operator;
 using HotStuff.Transport;
 using HotStuff.Web;

@@ -1,4 +1,3 @@
-using HotStuff.Cluster;
 using HotStuff.Crypto;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Reflection;
-using HotStuff.Cluster;
 using Microsoft.Extensions.Configuration;
 
 namespace HotStuff.Hosting;

@@ -1,5 +1,4 @@
 using System.Collections;
-using HotStuff.Cluster;
 using Microsoft.Extensions.Configuration;
 
 namespace HotStuff.Hosting;

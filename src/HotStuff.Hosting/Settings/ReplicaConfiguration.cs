@@ -1,4 +1,3 @@
-using HotStuff.Cluster;
 using HotStuff.Signer;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;

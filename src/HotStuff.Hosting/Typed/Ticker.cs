@@ -1,5 +1,4 @@
 using HotStuff.Client;
-using HotStuff.Cluster;
 using HotStuff.Typed;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

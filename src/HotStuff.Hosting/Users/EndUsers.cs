@@ -1,5 +1,4 @@
 using System.Security.Claims;
-using HotStuff.Cluster;
 using HotStuff.Typed;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;

@@ -2,8 +2,6 @@ using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using HotStuff.Client;
-using HotStuff.Cluster;
-using HotStuff.Crypto;
 using HotStuff.Transport;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;

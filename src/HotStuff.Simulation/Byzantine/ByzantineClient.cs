@@ -1,6 +1,4 @@
 using System.Security.Cryptography;
-using HotStuff.Consensus;
-using HotStuff.Crypto;
 
 namespace HotStuff.Simulation;
 

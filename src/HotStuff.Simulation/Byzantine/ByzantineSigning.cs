@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Signs with a Byzantine replica's keys, bypassing its safety record.</summary>

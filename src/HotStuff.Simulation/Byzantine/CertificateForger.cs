@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Forges certificates in two layouts: rows of index and share (simulator), or a bitmap and shares (Ed25519).</summary>

@@ -1,4 +1,3 @@
-using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation;
@@ -10,7 +9,6 @@ internal sealed class CommandRewriter(Notebook notes, Random random) : Misbehavi
 
     private readonly ByzantineClient _client = new(0xE1);
 
-    /// <inheritdoc/>
     protected override IEnumerable<Effect> InsteadOf(ByzantineContext self, Effect effect)
     {
         switch (effect)

@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Repeats complaints about past, current and future views.</summary>
@@ -8,7 +6,6 @@ internal sealed class ComplaintSpammer(Notebook notes, Random random) : Misbehav
     private const int FarthestView = 50;
     private const int MaxRepeats = 5;
 
-    /// <inheritdoc/>
     protected override IEnumerable<Effect> Besides(ByzantineContext self, ReplicaEvent happened)
     {
         // Do not react to complaints and certificates. Peers send them in reply, so reacting would cause an endless flood.

@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>
@@ -11,11 +9,9 @@ internal sealed class DoubleVoter(Notebook notes, Random random) : Misbehaviour(
     private readonly HashSet<VoteStatement> _said = [];
     private readonly Queue<VoteStatement> _order = new();
 
-    /// <inheritdoc/>
     protected override IEnumerable<Effect> InsteadOf(ByzantineContext self, Effect effect) =>
         MessageOf(effect) is Proposal own ? [effect, .. VotesFor(self, own.Block)] : [effect];
 
-    /// <inheritdoc/>
     protected override IEnumerable<Effect> Besides(ByzantineContext self, ReplicaEvent happened) => happened switch
     {
         ReplicaEvent.ProposalReceived received => VotesFor(self, received.Proposal.Value.Block),

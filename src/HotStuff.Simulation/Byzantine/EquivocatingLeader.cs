@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Proposes two blocks per view to overlapping sets of peers, and votes for both.</summary>
@@ -7,7 +5,6 @@ internal sealed class EquivocatingLeader(Notebook notes, Random random) : Misbeh
 {
     private readonly ByzantineClient _client = new(0xE0);
 
-    /// <inheritdoc/>
     protected override IEnumerable<Effect> InsteadOf(ByzantineContext self, Effect effect)
     {
         if (effect is not Effect.Broadcast { Message: Proposal proposal })

@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Forwards a block's worth of junk to all peers whenever real commands arrive. An idle cluster stays idle.</summary>
@@ -26,7 +24,6 @@ internal sealed class Flooder(Notebook notes, Random random) : Misbehaviour(note
     /// <summary>A junk command with padding.</summary>
     internal static ReadOnlyMemory<byte> MadeUp(int padding) => (byte[])[.. Junk, .. new byte[padding]];
 
-    /// <inheritdoc/>
     protected override IEnumerable<Effect> Besides(ByzantineContext self, ReplicaEvent happened)
     {
         var heard = happened switch

@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>
@@ -9,7 +7,6 @@ internal sealed class Forger(Notebook notes, Random random) : Misbehaviour(notes
 {
     private readonly CertificateForger _certificates = new(notes, random);
 
-    /// <inheritdoc/>
     protected override IEnumerable<Effect> Besides(ByzantineContext self, ReplicaEvent happened)
     {
         if (happened is ReplicaEvent.InquiryReceived { Inquiry.Value: var inquiry })

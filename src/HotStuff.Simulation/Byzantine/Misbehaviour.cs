@@ -1,12 +1,10 @@
 using System.Collections.Immutable;
-using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Replaces or adds effects of an honest replica, using only that replica's keys.</summary>
 internal abstract class Misbehaviour(Notebook notes, Random random) : IBehaviour
 {
-    /// <inheritdoc/>
     public long Acts { get; private set; }
 
     /// <summary>Recently observed messages.</summary>
@@ -15,14 +13,12 @@ internal abstract class Misbehaviour(Notebook notes, Random random) : IBehaviour
     /// <summary>The source of randomness.</summary>
     protected Random Random => random;
 
-    /// <inheritdoc/>
     public IEnumerable<Effect> Instead(ByzantineContext self, ReplicaEvent happened, ImmutableArray<Effect> effects)
     {
         notes.Note(happened, effects);
         return [.. effects.SelectMany(effect => InsteadOf(self, effect)), .. Besides(self, happened)];
     }
 
-    /// <inheritdoc/>
     public virtual Block? Answer(BlockId id, Block? block) => block;
 
     /// <summary>Returns the replacements for an effect.</summary>

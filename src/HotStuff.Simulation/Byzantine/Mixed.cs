@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
@@ -10,10 +9,8 @@ internal sealed class Mixed(Notebook notes, Random random, ImmutableArray<IBehav
 
     private List<IBehaviour> _now = [];
 
-    /// <inheritdoc/>
     public long Acts => behaviours.Sum(behaviour => behaviour.Acts);
 
-    /// <inheritdoc/>
     public IEnumerable<Effect> Instead(ByzantineContext self, ReplicaEvent happened, ImmutableArray<Effect> effects)
     {
         notes.Note(happened, effects);
@@ -24,7 +21,6 @@ internal sealed class Mixed(Notebook notes, Random random, ImmutableArray<IBehav
         return effects;
     }
 
-    /// <inheritdoc/>
     public Block? Answer(BlockId id, Block? block)
     {
         foreach (var behaviour in _now)

@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>What an event and its effects have shown an <see cref="Improviser"/>.</summary>

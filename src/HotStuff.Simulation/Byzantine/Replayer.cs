@@ -1,11 +1,8 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Replays an old proposal, vote, complaint and commands to all peers. Acts once per view to avoid feedback.</summary>
 internal sealed class Replayer(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
-    /// <inheritdoc/>
     protected override IEnumerable<Effect> InsteadOf(ByzantineContext self, Effect effect)
     {
         if (effect is not Effect.EnteredView)

@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Sends only to a changing subset of peers.</summary>
@@ -7,7 +5,6 @@ internal sealed class SelectiveSender(Notebook notes, Random random) : Misbehavi
 {
     private HashSet<ReplicaId>? _part;
 
-    /// <inheritdoc/>
     protected override IEnumerable<Effect> InsteadOf(ByzantineContext self, Effect effect)
     {
         if (_part is null || (effect is Effect.EnteredView && Random.Next(8) == 0))

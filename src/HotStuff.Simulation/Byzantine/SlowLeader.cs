@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Proposes just before the view timeout. Uses <see cref="Later"/>.</summary>
@@ -9,7 +7,6 @@ internal sealed class SlowLeader(Notebook notes, Random random) : Misbehaviour(n
 
     private TimeSpan? _timeout;
 
-    /// <inheritdoc/>
     protected override IEnumerable<Effect> InsteadOf(ByzantineContext self, Effect effect)
     {
         if (effect is Effect.StartTimer { Timer.Kind: TimerKind.View } view)

@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>
@@ -10,7 +8,6 @@ internal sealed class StaleProposer(Notebook notes, Random random) : Misbehaviou
 {
     private readonly Dictionary<ReplicaId, View> _lastLie = [];
 
-    /// <inheritdoc/>
     protected override IEnumerable<Effect> InsteadOf(ByzantineContext self, Effect effect)
     {
         switch (MessageOf(effect))

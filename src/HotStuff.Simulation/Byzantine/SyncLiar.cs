@@ -1,11 +1,8 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Answers most block requests with a wrong block or none.</summary>
 internal sealed class SyncLiar(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
-    /// <inheritdoc/>
     public override Block? Answer(BlockId id, Block? block)
     {
         var lie = Random.Next(4) switch

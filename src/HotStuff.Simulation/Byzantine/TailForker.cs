@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>
@@ -8,7 +6,6 @@ namespace HotStuff.Simulation;
 /// </summary>
 internal sealed class TailForker(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
-    /// <inheritdoc/>
     protected override IEnumerable<Effect> InsteadOf(ByzantineContext self, Effect effect)
     {
         switch (effect)

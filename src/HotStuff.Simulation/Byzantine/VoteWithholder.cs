@@ -1,11 +1,8 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Withholds its votes, even from its complaints.</summary>
 internal sealed class VoteWithholder(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
-    /// <inheritdoc/>
     protected override IEnumerable<Effect> InsteadOf(ByzantineContext self, Effect effect)
     {
         switch (MessageOf(effect))

@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Proposes wrong block times: a day ahead, near the clock tolerance, or before the parent.</summary>
@@ -11,7 +9,6 @@ internal sealed class WrongClock(Notebook notes, Random random) : Misbehaviour(n
     // leader must extend it.
     private bool _abstains;
 
-    /// <inheritdoc/>
     protected override IEnumerable<Effect> InsteadOf(ByzantineContext self, Effect effect)
     {
         if (_abstains && MessageOf(effect) is Vote or ViewStatus or ForwardedProposal)

@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>One command as its client saw it.</summary>
@@ -11,7 +9,6 @@ namespace HotStuff.Simulation;
 internal sealed record HistoryOperation(
     ClientId Client, long Invoked, long? Returned, ReadOnlyMemory<byte> Command, ReadOnlyMemory<byte> Result)
 {
-    /// <inheritdoc/>
     public override string ToString() =>
         $"{Client} [{Invoked}, {Returned?.ToString(System.Globalization.CultureInfo.InvariantCulture) ?? "never"}] "
         + $"{Convert.ToHexStringLower(Command.Span)} -> {Convert.ToHexStringLower(Result.Span)}";

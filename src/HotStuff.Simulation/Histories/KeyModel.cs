@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Text;
-using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation;
@@ -9,14 +8,12 @@ namespace HotStuff.Simulation;
 /// <summary>A key's value, or null. Bytes are held as Latin-1 text for value equality.</summary>
 internal readonly record struct KeyState(string? Value)
 {
-    /// <inheritdoc/>
     public override string ToString() => Value ?? "nothing";
 }
 
 /// <summary>An independent specification of one key of <see cref="KeyValueStore"/>. Scans span keys and are unsupported.</summary>
 internal sealed class KeyModel : ISequentialModel<KeyState>
 {
-    /// <inheritdoc/>
     public KeyState Initial => default;
 
     /// <summary>The command's key in hexadecimal; empty for a no-op.</summary>
@@ -27,7 +24,6 @@ internal sealed class KeyModel : ISequentialModel<KeyState>
     /// <exception cref="ArgumentException">Not a single-key command.</exception>
     public static string Describe(HistoryOperation operation)
     {
-        ArgumentNullException.ThrowIfNull(operation);
         var read = Read(operation.Command.Span);
         var sent = read.Operation switch
         {
@@ -45,7 +41,6 @@ internal sealed class KeyModel : ISequentialModel<KeyState>
         return $"{when}  {operation.Client}  {Text(read.Key)}: {sent}{(operation.Returned is null ? "" : $" -> {answer}")}";
     }
 
-    /// <inheritdoc/>
     public (KeyState State, byte[] Result) Apply(KeyState state, ReadOnlySpan<byte> command)
     {
         var read = Read(command);

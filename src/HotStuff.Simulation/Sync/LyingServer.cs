@@ -1,4 +1,3 @@
-using HotStuff.Consensus;
 using HotStuff.Sync;
 
 namespace HotStuff.Simulation;

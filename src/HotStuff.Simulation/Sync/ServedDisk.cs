@@ -1,4 +1,3 @@
-using HotStuff.Consensus;
 using HotStuff.Storage;
 using HotStuff.Sync;
 

@@ -1,5 +1,4 @@
 using System.Buffers;
-using HotStuff.Consensus;
 using HotStuff.Storage;
 
 namespace HotStuff.Simulation;

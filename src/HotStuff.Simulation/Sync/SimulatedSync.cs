@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-using HotStuff.Crypto;
 using HotStuff.StateStore;
 using HotStuff.Storage;
 using HotStuff.Sync;

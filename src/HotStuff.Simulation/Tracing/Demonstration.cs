@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Longer <see cref="Scenarios"/> for viewing: four replicas, about 10 ms latency, 200 ms base timeout.</summary>

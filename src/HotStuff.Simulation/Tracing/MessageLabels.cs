@@ -1,5 +1,4 @@
 using System.Text.Json;
-using HotStuff.Consensus;
 using HotStuff.Sync;
 
 namespace HotStuff.Simulation;

@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Fixed runs that show a variant's messages: four replicas, 1 ms latency, one command.</summary>

@@ -1,21 +1,16 @@
 using System.Collections.Immutable;
-using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
 /// <summary>Takes leaders from a table starting at view 1, then round-robin.</summary>
 internal sealed class ScheduledLeaders(Committee committee, ImmutableArray<ReplicaId> table) : ILeaderElection
 {
-    /// <inheritdoc/>
     public string Name => "scheduled";
 
-    /// <inheritdoc/>
     public ReplicaId LeaderAfter(Block tip) => LeaderAfterTimeout(tip.View.Next);
 
-    /// <inheritdoc/>
     public ReplicaId LeaderAfterTimeout(View view) =>
         view.Number >= 1 && view.Number <= table.Length ? table[(int)view.Number - 1] : new ReplicaId((int)(view.Number % committee.Size));
 
-    /// <inheritdoc/>
     public ImmutableArray<Suspension> SuspensionsAfter(Block parent, View view) => [];
 }

@@ -11,13 +11,10 @@ internal sealed class TwinsRange(IReadOnlyList<TwinsScenario> scenarios, long fi
     private long _done;
     private long _violated;
 
-    /// <inheritdoc/>
     public long Count => scenarios.Count;
 
-    /// <inheritdoc/>
     public long Done => Interlocked.Read(ref _done);
 
-    /// <inheritdoc/>
     public long Violated => Interlocked.Read(ref _violated);
 
     /// <summary>Runs them all.</summary>

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
@@ -12,7 +11,6 @@ namespace HotStuff.Simulation;
 /// <param name="Violation">The violation, or null.</param>
 internal sealed record TwinsResult(TwinsScenario Scenario, long Steps, int Commits, long Stale, bool ReachedEnd, string? Violation)
 {
-    /// <inheritdoc/>
     public override string ToString() => $"{Scenario}: {Violation ?? "all invariants hold"} ({Steps} steps, {Commits} blocks committed)";
 }
 

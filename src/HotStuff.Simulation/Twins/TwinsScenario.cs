@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
-using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
@@ -41,7 +40,6 @@ internal sealed record TwinsScenario(int Size, ImmutableArray<ReplicaId> Twins, 
     /// <summary>Whether the text forms are the same.</summary>
     public bool Equals(TwinsScenario? other) => other is not null && ToString() == other.ToString();
 
-    /// <inheritdoc/>
     public override int GetHashCode() => string.GetHashCode(ToString(), StringComparison.Ordinal);
 
     /// <summary>The text form.</summary>

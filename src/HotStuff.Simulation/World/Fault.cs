@@ -1,5 +1,4 @@
 using System.Globalization;
-using HotStuff.Consensus;
 
 namespace HotStuff.Simulation;
 
@@ -15,20 +14,16 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     /// <summary>Messages are lost, <paramref name="PerMille"/> of 1000.</summary>
     public sealed record Loss(TimeSpan From, TimeSpan Until, ulong Chance, int PerMille) : Fault(From, Until, Chance)
     {
-        /// <inheritdoc/>
         public override string Kind => FaultKinds.Loss;
 
-        /// <inheritdoc/>
         public override string ToString() => $"{Window}: {PerMille} of 1000 messages are lost";
     }
 
     /// <summary>Messages arrive twice, <paramref name="PerMille"/> of 1000.</summary>
     public sealed record Duplication(TimeSpan From, TimeSpan Until, ulong Chance, int PerMille) : Fault(From, Until, Chance)
     {
-        /// <inheritdoc/>
         public override string Kind => FaultKinds.Duplication;
 
-        /// <inheritdoc/>
         public override string ToString() => $"{Window}: {PerMille} of 1000 messages arrive twice";
     }
 
@@ -42,10 +37,8 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     /// </param>
     public sealed record Reordering(TimeSpan From, TimeSpan Until, ulong Chance, TimeSpan Most, bool HeavyTail) : Fault(From, Until, Chance)
     {
-        /// <inheritdoc/>
         public override string Kind => FaultKinds.Reordering;
 
-        /// <inheritdoc/>
         public override string ToString() => $"{Window}: messages take up to {Ms(Most)} ms longer{(HeavyTail ? ", a few of them" : "")}";
     }
 
@@ -60,7 +53,6 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     public sealed record Partition(TimeSpan From, TimeSpan Until, ulong Chance, int Replicas, ulong Side, bool OneWay, bool Proves)
         : Fault(From, Until, Chance)
     {
-        /// <inheritdoc/>
         public override string Kind => FaultKinds.Partition;
 
         /// <summary>Whether the message is dropped.</summary>
@@ -69,7 +61,6 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         /// <summary>Whether the replica is isolated.</summary>
         public bool IsOnSide(int replica) => ((Side >> (replica & 63)) & 1) != 0;
 
-        /// <inheritdoc/>
         public override string ToString() =>
             $"{Window}: {string.Join(' ', Enumerable.Range(0, Math.Min(Replicas, 64)).Where(IsOnSide).Select(i => $"r{i}"))} "
             + $"{(OneWay ? "not heard by" : "cut off from")} the others{(Proves ? "" : ", unnoticed")}";
@@ -85,13 +76,11 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     public sealed record Filter(TimeSpan From, TimeSpan Until, ulong Chance, MessageKind Message, int? Sender, int? Receiver)
         : Fault(From, Until, Chance)
     {
-        /// <inheritdoc/>
         public override string Kind => FaultKinds.Filter;
 
         /// <summary>Whether the message is dropped.</summary>
         public bool Cuts(int from, int to, MessageKind kind) => kind == Message && (Sender ?? from) == from && (Receiver ?? to) == to;
 
-        /// <inheritdoc/>
         public override string ToString() =>
             $"{Window}: {Message} from {(Sender is { } from ? $"r{from}" : "all")} to {(Receiver is { } to ? $"r{to}" : "all")} is lost";
     }
@@ -109,10 +98,8 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     public sealed record Crash(TimeSpan From, TimeSpan Until, ulong Chance, int Replica, int Effects, bool LosesWrites, bool Stays)
         : Fault(From, Until, Chance)
     {
-        /// <inheritdoc/>
         public override string Kind => FaultKinds.Crash;
 
-        /// <inheritdoc/>
         public override string ToString() =>
             $"{(Stays ? $"{Ms(From)} ms" : Window)}: r{Replica} crashes{(Effects > 0 ? $" after {Effects} effects" : "")}"
             + $"{(LosesWrites ? ", with the power" : "")}{(Stays ? ", for good" : "")}";
@@ -124,7 +111,6 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     /// </summary>
     public sealed record Restore(TimeSpan From, TimeSpan Until, ulong Chance, int Replica, bool Empty) : Fault(From, Until, Chance)
     {
-        /// <inheritdoc/>
         public override string Kind => FaultKinds.Restore;
 
         /// <summary>Number of records lost; 0 for all since <see cref="Fault.From"/>.</summary>
@@ -140,7 +126,6 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         public bool Delays(int from, int to, MessageKind kind) =>
             kind == MessageKind.Recollection && to == Replica && ((Slow >> (from & 63)) & 1) != 0;
 
-        /// <inheritdoc/>
         public override string ToString() =>
             (Empty ? $"{Ms(Until)} ms: r{Replica} loses its disk"
                 : Records > 0 ? $"{Ms(Until)} ms: r{Replica}'s disk loses its last {Records} records, not those before {Ms(From)} ms"
@@ -152,10 +137,8 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     public sealed record Blackout(TimeSpan From, TimeSpan Until, ulong Chance, TimeSpan Return, bool LosesWrites)
         : Fault(From, Until, Chance)
     {
-        /// <inheritdoc/>
         public override string Kind => FaultKinds.Blackout;
 
-        /// <inheritdoc/>
         public override string ToString() =>
             $"{Ms(From)} ms: all crash{(LosesWrites ? ", with the power" : "")}, and return within {Ms(Return)} ms";
     }
@@ -173,10 +156,8 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         /// <summary>The new limit; null if unchanged.</summary>
         internal int? BlockCommands { get; init; }
 
-        /// <inheritdoc/>
         public override string Kind => FaultKinds.Reconfigure;
 
-        /// <inheritdoc/>
         public override string ToString() =>
             $"{Ms(From)} ms: the next epoch begins{(Leaves is { } leaves ? $", without r{leaves}" : "")}"
             + $"{(Joins is { } joins ? $", with r{joins}" : "")}"
@@ -187,10 +168,8 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     /// <summary>A replica's clock permanently counts <paramref name="PerSecond"/> milliseconds per second.</summary>
     public sealed record Clock(ulong Chance, int Replica, int PerSecond) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
-        /// <inheritdoc/>
         public override string Kind => FaultKinds.Clock;
 
-        /// <inheritdoc/>
         public override string ToString() => $"always: r{Replica}'s clock counts {PerSecond} ms in a second";
     }
 
@@ -200,10 +179,8 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         /// <summary>Whether the skew is within tolerance; otherwise the replica counts as faulty.</summary>
         internal bool IsTolerated => By <= TimeSpan.Zero && By >= SimulatedReplica.MaxAhead - WorldPlan.Options.ClockTolerance;
 
-        /// <inheritdoc/>
         public override string Kind => FaultKinds.Time;
 
-        /// <inheritdoc/>
         public override string ToString() => $"{Ms(From)} ms: r{Replica}'s clock is set by {Ms(By)} ms";
     }
 
@@ -255,40 +232,32 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     /// <summary>Permanently caps the view timeout at a few fault-free view durations.</summary>
     internal sealed record ShortViews(ulong Chance, TimeSpan MaxTimeout) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
-        /// <inheritdoc/>
         public override string Kind => FaultKinds.Timeouts;
 
-        /// <inheritdoc/>
         public override string ToString() => $"always: views last {Ms(MaxTimeout)} ms at most";
     }
 
     /// <summary>Replicas prune every <paramref name="Blocks"/> blocks, so lagging replicas need a snapshot.</summary>
     internal sealed record Pruning(ulong Chance, int Blocks) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
-        /// <inheritdoc/>
         public override string Kind => FaultKinds.Snapshots;
 
-        /// <inheritdoc/>
         public override string ToString() => $"always: a snapshot every {Blocks} blocks, and none below it are kept";
     }
 
     /// <summary>Operators salvage the chain, whether necessary or not.</summary>
     internal sealed record Salvage(TimeSpan From, ulong Chance) : Fault(From, From, Chance)
     {
-        /// <inheritdoc/>
         public override string Kind => FaultKinds.Salvage;
 
-        /// <inheritdoc/>
         public override string ToString() => $"{Ms(From)} ms: operators salvage the chain";
     }
 
     /// <summary>A replica is Byzantine throughout the run.</summary>
     public sealed record Byzantine(ulong Chance, int Replica, string Behaviour) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
-        /// <inheritdoc/>
         public override string Kind => FaultKinds.Byzantine;
 
-        /// <inheritdoc/>
         public override string ToString() => $"always: r{Replica} is Byzantine: {Behaviour}";
     }
 

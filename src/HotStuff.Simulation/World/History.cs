@@ -1,5 +1,4 @@
 using System.Globalization;
-using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation;

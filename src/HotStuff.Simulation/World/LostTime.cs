@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Bounds the time that late leaders cost a busy chain. If they kept their turns, they would cost much more.</summary>

@@ -21,13 +21,10 @@ internal sealed class SeedRange : ISimulatedRange
         _last = last;
     }
 
-    /// <inheritdoc/>
     public long Count => _last - _first + 1;
 
-    /// <inheritdoc/>
     public long Done => Interlocked.Read(ref _done);
 
-    /// <inheritdoc/>
     public long Violated => Interlocked.Read(ref _violated);
 
     /// <summary>Runs them all.</summary>

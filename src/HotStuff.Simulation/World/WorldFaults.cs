@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Injects crashes, clock faults, Byzantine behaviours and broken links.</summary>

@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Simulation;
 
 /// <summary>Submits planned epoch changes and salvages sequentially, retrying at other replicas.</summary>

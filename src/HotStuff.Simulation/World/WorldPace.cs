@@ -1,4 +1,3 @@
-using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Simulation;

@@ -1,6 +1,4 @@
 using System.Collections.Immutable;
-using HotStuff.Consensus;
-using HotStuff.Crypto;
 
 namespace HotStuff.Simulation;
 
@@ -114,7 +112,6 @@ internal sealed record WorldPlan(
         return Spec.Lanes ? settings with { SpreadAbove = 1 } : settings;
     }
 
-    /// <inheritdoc/>
     public override string ToString() =>
         $"seed {Seed}: {Spec.Protocol}, {Leaders}, {Spec.Replicas} replicas, "
         + $"messages take {Fault.Ms(Delay)} ms, GST at {Fault.Ms(Gst)} ms, "

@@ -13,6 +13,5 @@ internal sealed record WorldResult(WorldPlan Plan, WorldCounters Counters, Viola
 /// <param name="Message">The details.</param>
 internal sealed record Violation(string Invariant, long Step, TimeSpan At, string Message)
 {
-    /// <inheritdoc/>
     public override string ToString() => $"{Invariant} after {Step} steps, at {Fault.Ms(At)} ms: {Message}";
 }

@@ -47,7 +47,6 @@ internal sealed partial class ReplicatedState
     /// <summary>Reads only a snapshot's beginning and returns its last block; null if it has none of this chain.</summary>
     public static Block? LastBlockOf(Stream snapshot, ProtocolLimits limits, ChainId chain)
     {
-        ArgumentNullException.ThrowIfNull(snapshot);
         var reader = new FieldReader(snapshot);
         var begin = reader.Take(1 + 4).ToArray();
         var head = new CanonicalReader(begin);
@@ -77,7 +76,6 @@ internal sealed partial class ReplicatedState
     /// </summary>
     internal void Restore(Stream snapshot, ChainId chain, Action<Stream>? restorePages)
     {
-        ArgumentNullException.ThrowIfNull(snapshot);
         var (head, following, _) = ReadHead(snapshot, chain, LimitsIn, Counters, _verify);
         using var rest = new PrefixedStream(following, snapshot);
         if (!head.IsPaged)

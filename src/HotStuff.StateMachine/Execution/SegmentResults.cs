@@ -163,7 +163,6 @@ internal sealed class SegmentResults
     /// <summary>The results, in order, as slices.</summary>
     public Enumerator GetEnumerator() => new(Encoded, FirstSequence);
 
-    /// <inheritdoc/>
     public override string ToString() => $"{Client}:{FirstSequence}+{Count}";
 
     /// <summary>Finds a result that must be present, in at most <see cref="IndexStep"/> steps once indexed.</summary>

@@ -100,7 +100,6 @@ public sealed record ClientGrant
         DateTimeOffset expiry,
         Func<byte[], Signature> sign)
     {
-        ArgumentNullException.ThrowIfNull(sign);
         var (nameBytes, scopeBytes) = (Strict.GetBytes(name), Strict.GetBytes(scope));
         if (nameBytes.Length is 0 or > MaxNameBytes)
             throw new ArgumentException($"A name has 1 to {MaxNameBytes} bytes, this one {nameBytes.Length}.", nameof(name));

@@ -30,12 +30,8 @@ internal static class RightsCommand
         [0xb1, 0x0c, 0x5e, 0x37, 0x91, 0x4a, 0x4f, 0xd2, 0x86, 0x1d, 0xe9, 0x70, 0x2b, 0xc4, 0x68, 0xaf];
 
     /// <summary>Binds a grant to the submitting session. <paramref name="sign"/> must use the grant's client key.</summary>
-    public static byte[] UseGrant(ChainId chain, ClientId session, ClientGrant grant, Func<byte[], Signature> sign)
-    {
-        ArgumentNullException.ThrowIfNull(grant);
-        ArgumentNullException.ThrowIfNull(sign);
-        return [.. Mark, Use, .. sign(SignedBytes.GrantUse(chain, session, grant.Digest)).Bytes.Span, .. grant.Encoded.Span];
-    }
+    public static byte[] UseGrant(ChainId chain, ClientId session, ClientGrant grant, Func<byte[], Signature> sign) =>
+        [.. Mark, Use, .. sign(SignedBytes.GrantUse(chain, session, grant.Digest)).Bytes.Span, .. grant.Encoded.Span];
 
     /// <summary>Permanently revokes a key's rights. Requires the right to administer.</summary>
     /// <remarks>From typed format 2, it affects only the grants that the caller's own authority gives to the key.</remarks>

@@ -170,11 +170,7 @@ internal sealed class EntryStore(ISnapshotFormat format, params byte[][] queues)
         Restore(stream);
     }
 
-    public void Restore(Stream snapshot)
-    {
-        ArgumentNullException.ThrowIfNull(snapshot);
-        Stored = (Load ?? InMemory)(Checked(format.ReadEntries(snapshot, isWhole: true)));
-    }
+    public void Restore(Stream snapshot) => Stored = (Load ?? InMemory)(Checked(format.ReadEntries(snapshot, isWhole: true)));
 
     public Digest Digest()
     {

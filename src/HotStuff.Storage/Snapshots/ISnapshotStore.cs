@@ -1,5 +1,4 @@
 using System.Buffers;
-using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 

@@ -1,4 +1,3 @@
-using HotStuff.Consensus;
 using Microsoft.Win32.SafeHandles;
 
 namespace HotStuff.Storage;

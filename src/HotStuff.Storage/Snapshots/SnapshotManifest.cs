@@ -1,7 +1,5 @@
 using System.Buffers;
-using System.Collections.Immutable;
 using System.Security.Cryptography;
-using HotStuff.Consensus;
 
 namespace HotStuff.Storage;
 
@@ -11,7 +9,7 @@ namespace HotStuff.Storage;
 /// </summary>
 internal sealed class SnapshotManifest
 {
-    /// <summary>Largest snapshot that fits one array (<see cref="ISnapshotStore.ReadAll"/>).</summary>
+    /// <summary>Largest snapshot that fits one array.</summary>
     public const int MaxBytes = int.MaxValue - 64;
 
     // An 8 MiB manifest: 64 GiB in 256 KiB chunks.
@@ -62,7 +60,6 @@ internal sealed class SnapshotManifest
     /// <summary>Computes the manifest of a nonempty snapshot ending at <paramref name="block"/>.</summary>
     public static SnapshotManifest Of(Block block, ReadOnlySequence<byte> contents, int chunkBytes)
     {
-        ArgumentNullException.ThrowIfNull(block);
         ArgumentOutOfRangeException.ThrowIfZero(contents.Length, nameof(contents));
         var chunks = new ChunkDigests(chunkBytes);
         foreach (var memory in contents)
@@ -71,11 +68,7 @@ internal sealed class SnapshotManifest
     }
 
     /// <summary>The largest snapshot under these limits.</summary>
-    public static long MaxSize(ProtocolLimits limits)
-    {
-        ArgumentNullException.ThrowIfNull(limits);
-        return MaxSizeIn(limits.SnapshotChunkBytes);
-    }
+    public static long MaxSize(ProtocolLimits limits) => MaxSizeIn(limits.SnapshotChunkBytes);
 
     /// <summary>A chunk's byte offset.</summary>
     public long StartOf(int chunk) => (long)chunk * ChunkBytes;
@@ -88,11 +81,7 @@ internal sealed class SnapshotManifest
         (uint)chunk < (uint)Chunks.Length && bytes.Length == LengthOf(chunk) && Digest.Of(bytes) == Chunks[chunk];
 
     /// <summary>Maximum manifest bytes under these limits.</summary>
-    public static int MaxEncodedBytes(ProtocolLimits limits)
-    {
-        ArgumentNullException.ThrowIfNull(limits);
-        return MaxEncodedBytes(limits.SnapshotChunkBytes);
-    }
+    public static int MaxEncodedBytes(ProtocolLimits limits) => MaxEncodedBytes(limits.SnapshotChunkBytes);
 
     /// <summary>Encodes tag "hotstuff/snapshot/1", height (8), block (32), length (8), chunk bytes (4), digests.</summary>
     public byte[] Encode()
@@ -110,11 +99,8 @@ internal sealed class SnapshotManifest
     }
 
     /// <summary>Decodes untrusted bytes; null unless canonical under these limits.</summary>
-    public static SnapshotManifest? TryDecode(ReadOnlySpan<byte> encoded, ProtocolLimits limits)
-    {
-        ArgumentNullException.ThrowIfNull(limits);
-        return TryDecode(encoded) is { } manifest && manifest.ChunkBytes == limits.SnapshotChunkBytes ? manifest : null;
-    }
+    public static SnapshotManifest? TryDecode(ReadOnlySpan<byte> encoded, ProtocolLimits limits) =>
+        TryDecode(encoded) is { } manifest && manifest.ChunkBytes == limits.SnapshotChunkBytes ? manifest : null;
 
     /// <summary>Decodes a manifest of any epoch.</summary>
     internal static SnapshotManifest? TryDecode(ReadOnlySpan<byte> encoded)
@@ -148,7 +134,6 @@ internal sealed class SnapshotManifest
     internal static SnapshotManifest Of(Block block, ChunkDigests chunks) =>
         new(block.Height, block.Id, chunks.Size, chunks.ChunkBytes, chunks.Finish());
 
-    /// <inheritdoc/>
     public override string ToString() => $"snapshot {Height} of {Size} bytes";
 }
 

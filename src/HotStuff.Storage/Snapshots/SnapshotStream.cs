@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Storage;
 
 /// <summary>Streams a snapshot, buffering one chunk.</summary>
@@ -30,19 +28,14 @@ internal sealed class SnapshotStream : Stream
     /// <summary>Whether a chunk was corrupt or unreadable.</summary>
     public bool IsBroken { get; private set; }
 
-    /// <inheritdoc/>
     public override bool CanRead => true;
 
-    /// <inheritdoc/>
     public override bool CanSeek => false;
 
-    /// <inheritdoc/>
     public override bool CanWrite => false;
 
-    /// <inheritdoc/>
     public override long Length => _manifest.Size;
 
-    /// <inheritdoc/>
     public override long Position
     {
         get => Math.Min(_manifest.Size, _manifest.StartOf(_next) + _skipped) - _piece.Length;
@@ -68,21 +61,16 @@ internal sealed class SnapshotStream : Stream
         return length;
     }
 
-    /// <inheritdoc/>
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
-    /// <inheritdoc/>
     public override void Flush()
     {
     }
 
-    /// <inheritdoc/>
     public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
 
-    /// <inheritdoc/>
     public override void SetLength(long value) => throw new NotSupportedException();
 
-    /// <inheritdoc/>
     public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
     private InvalidDataException Broken()

@@ -16,7 +16,6 @@ internal sealed class TimerQueue(MachineState state, HandlerRunner handlers, Typ
     /// <summary>Returns the due time, in Unix milliseconds.</summary>
     public long Add(DateTimeOffset at, object command)
     {
-        ArgumentNullException.ThrowIfNull(command);
         state.RequireCommand();
         var call = Encode(command);
         state.Budget.Spend(Envelope.JsonOf(call).Length);
@@ -37,7 +36,6 @@ internal sealed class TimerQueue(MachineState state, HandlerRunner handlers, Typ
 
     public bool Cancel(TimerId timer)
     {
-        ArgumentNullException.ThrowIfNull(timer);
         state.RequireCommand();
         state.Budget.Spend();
         var key = OwnKeys.Of(timer);

@@ -7,7 +7,6 @@ internal static class StoredName
 
     public static void Check(string name)
     {
-        ArgumentNullException.ThrowIfNull(name);
         if (name.Length is 0 or > MaxLength || name.AsSpan().ContainsAnyExceptInRange('!', '~'))
             throw new ArgumentException($"The name is '{name}'; allowed: 1 to {MaxLength} visible ASCII characters.", nameof(name));
     }

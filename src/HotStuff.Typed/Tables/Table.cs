@@ -211,7 +211,6 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     /// <summary>Encodes a key. The span is valid until the next call.</summary>
     private ReadOnlySpan<byte> BytesOf(TKey key)
     {
-        ArgumentNullException.ThrowIfNull(key);
         _key.ResetWrittenCount();
         _key.Write(_prefix);
         _keys.Write(key, _key);

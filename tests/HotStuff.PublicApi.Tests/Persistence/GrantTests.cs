@@ -1,8 +1,6 @@
 using Akka.Configuration;
 using Akka.Event;
-using HotStuff.Client;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Persistence.Tests;
 

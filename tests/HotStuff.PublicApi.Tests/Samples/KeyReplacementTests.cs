@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using HotStuff.Client;
 using HotStuff.Crypto;
-using HotStuff.StateMachine;
 using HotStuff.Typed;
 using Settlement;
 

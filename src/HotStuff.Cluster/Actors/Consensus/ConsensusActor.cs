@@ -50,7 +50,6 @@ internal sealed class ConsensusActor : UntypedActor
 
     internal static Props Props(ConsensusSetup setup) => ActorProps.Of(() => new ConsensusActor(setup));
 
-    /// <inheritdoc/>
     protected override void PreStart()
     {
         _setup.Peers.Tell(new PeersActor.Subscribe(Self));
@@ -63,7 +62,6 @@ internal sealed class ConsensusActor : UntypedActor
         DrainFollowUps();
     }
 
-    /// <inheritdoc/>
     protected override void PostStop()
     {
         // A clean stop releases the view that the safety record has reserved for a proposal. Skip that if a step threw, because it may have
@@ -80,7 +78,6 @@ internal sealed class ConsensusActor : UntypedActor
         }
     }
 
-    /// <inheritdoc/>
     protected override bool AroundReceive(Receive receive, object message)
     {
         _isInStep = true;
@@ -89,7 +86,6 @@ internal sealed class ConsensusActor : UntypedActor
         return handled;
     }
 
-    /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         switch (message)

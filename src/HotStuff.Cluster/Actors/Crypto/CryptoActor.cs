@@ -35,10 +35,8 @@ internal sealed class CryptoActor : UntypedActor
 
     internal static Props Props(CryptoSetup setup) => ActorProps.Of(() => new CryptoActor(setup));
 
-    /// <inheritdoc/>
     protected override void PreStart() => _setup.Peers.Tell(new PeersActor.Subscribe(Self));
 
-    /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         switch (message)

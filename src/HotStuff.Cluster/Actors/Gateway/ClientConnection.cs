@@ -6,7 +6,6 @@ using HotStuff.Client;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
-using Signature = HotStuff.Consensus.Signature;
 
 namespace HotStuff.Cluster.Clients;
 
@@ -65,7 +64,7 @@ internal sealed class ClientConnection
     }
 
     /// <summary>
-    /// The maximum encoded bytes that one <see cref="TrySendReplies"/> can carry, counting the results plus 80 bytes per batch.
+    /// The maximum encoded bytes that one message with results can carry, counting the results plus 80 bytes per batch.
     /// </summary>
     public static int MaxRepliesBytes => Frame.MaxReplyBytes - Frame.Overhead - 64;
 
@@ -111,30 +110,18 @@ internal sealed class ClientConnection
     /// Rejects a batch with a one-line text, but does not <see cref="Release"/> its credit. <paramref name="retryAfter"/> applies to
     /// <see cref="RejectReason.Overloaded"/> and <see cref="RejectReason.WindowFull"/>.
     /// </summary>
-    public bool TrySendRejected(CommandSegment segment, RejectReason reason, string text, TimeSpan retryAfter)
-    {
-        ArgumentNullException.ThrowIfNull(segment);
-        return _outbox.TrySendRejected(segment, reason, text, retryAfter);
-    }
+    public bool TrySendRejected(CommandSegment segment, RejectReason reason, string text, TimeSpan retryAfter) =>
+        _outbox.TrySendRejected(segment, reason, text, retryAfter);
 
     /// <summary>Answers a status request.</summary>
-    public bool TrySendStatus(long id, NodeStatus status)
-    {
-        ArgumentNullException.ThrowIfNull(status);
-        return _outbox.TrySendStatus(id, status);
-    }
+    public bool TrySendStatus(long id, NodeStatus status) => _outbox.TrySendStatus(id, status);
 
     /// <summary>Returns the reading credit of an answered or abandoned batch from <see cref="IClientHandler.Submitted"/>.</summary>
-    public void Release(CommandSegment segment)
-    {
-        ArgumentNullException.ThrowIfNull(segment);
-        _credit.Release(segment.Count, segment.Encoded.Length);
-    }
+    public void Release(CommandSegment segment) => _credit.Release(segment.Count, segment.Encoded.Length);
 
     /// <summary>Closes the connection immediately. Idempotent.</summary>
     public void Close() => End(ClientDisconnect.Closed);
 
-    /// <inheritdoc/>
     public override string ToString() => $"{ClientId} at {Remote}";
 
     internal bool TrySendResults(Replies replies) => _outbox.TrySendResults(replies);

@@ -92,8 +92,6 @@ internal sealed class ClientListener : IAsyncDisposable
     public static async Task<ClientListener> StartAsync(
         ClientListenerOptions options, IClientHandler handler, CancellationToken cancellation = default)
     {
-        ArgumentNullException.ThrowIfNull(options);
-        ArgumentNullException.ThrowIfNull(handler);
         if (options.Limits.Format.HasSignedCommands != (options.Signatures is not null))
             throw new ArgumentException("Signatures must be set if, and only if, the chain has signed commands", nameof(options));
         try

@@ -112,14 +112,12 @@ internal sealed class GatewayActor : UntypedActor
 
     internal static Props Props(GatewaySetup setup) => ActorProps.Of(() => new GatewayActor(setup));
 
-    /// <inheritdoc/>
     protected override void PostStop()
     {
         _sweeping.Dispose();
         _crediting.Dispose();
     }
 
-    /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         switch (message)

@@ -25,7 +25,6 @@ internal sealed class PacemakerActor : UntypedActor
     /// <summary>Created by <see cref="Props"/>.</summary>
     public PacemakerActor(TimeProvider time)
     {
-        ArgumentNullException.ThrowIfNull(time);
         _time = time;
         var self = Self;
         _slots = [.. Enum.GetValues<TimerKind>().Select(_ => new Slot(time, self))];
@@ -34,14 +33,12 @@ internal sealed class PacemakerActor : UntypedActor
     /// <summary>Props of the actor.</summary>
     public static Props Props(TimeProvider time) => Akka.Actor.Props.Create(() => new PacemakerActor(time));
 
-    /// <inheritdoc/>
     protected override void PostStop()
     {
         foreach (var slot in _slots)
             slot.Dispose();
     }
 
-    /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         switch (message)

@@ -31,13 +31,10 @@ internal sealed class PeerRef(IInternalActorRef remote, OutboundConnections link
 
     public SendBacklog Backlog => links.Find(_peer)?.Backlog ?? default;
 
-    /// <inheritdoc/>
     public override ActorPath Path => remote.Path;
 
-    /// <inheritdoc/>
     public override IActorRefProvider Provider => remote.Provider;
 
-    /// <inheritdoc/>
     protected override void TellInternal(object message, IActorRef sender)
     {
         var frame = message as OutboundFrame;

@@ -55,7 +55,6 @@ internal static class ReadingThreads
 /// <remarks>Asynchronous reads block too, so awaiting code stays on its thread.</remarks>
 internal sealed class BlockingStream(Socket socket) : NetworkStream(socket, ownsSocket: true)
 {
-    /// <inheritdoc/>
     public override int Read(Span<byte> buffer)
     {
         try
@@ -70,10 +69,8 @@ internal sealed class BlockingStream(Socket socket) : NetworkStream(socket, owns
         }
     }
 
-    /// <inheritdoc/>
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
-    /// <inheritdoc/>
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
         try
@@ -87,7 +84,6 @@ internal sealed class BlockingStream(Socket socket) : NetworkStream(socket, owns
         }
     }
 
-    /// <inheritdoc/>
     public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 }

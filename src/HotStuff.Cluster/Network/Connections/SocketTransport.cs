@@ -56,10 +56,8 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
 
     private RefusalLog Log => _connections.Log;
 
-    /// <inheritdoc/>
     public override bool IsResponsibleFor(Address remote) => true;
 
-    /// <inheritdoc/>
     public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
     {
         var addresses = await HostAddresses.ToListenOnAsync(Config.GetString("hostname"), CancellationToken.None);
@@ -71,10 +69,8 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
         return (_local, _listener);
     }
 
-    /// <inheritdoc/>
     public override async Task<AssociationHandle> Associate(Address remoteAddress)
     {
-        ArgumentNullException.ThrowIfNull(remoteAddress);
         Socket? socket = null;
         try
         {
@@ -99,7 +95,6 @@ internal sealed class SocketTransport : Akka.Remote.Transport.Transport
         }
     }
 
-    /// <inheritdoc/>
     public override async Task<bool> Shutdown()
     {
         await HostRuntime.Default.CancelAsync(_stopping);

@@ -46,7 +46,6 @@ internal sealed class PeersActor : UntypedActor, IWithTimers
             _links.Add(peer.Replica, new Link(peer, setup.Resolve(peer), _runtime));
     }
 
-    /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
     private ReplicaId Me => _setup.Signer.Replica;
@@ -56,7 +55,6 @@ internal sealed class PeersActor : UntypedActor, IWithTimers
     /// <summary>Props of the actor.</summary>
     public static Props Props(Setup setup) => Akka.Actor.Props.Create(() => new PeersActor(setup));
 
-    /// <inheritdoc/>
     protected override void PreStart()
     {
         Timers.StartPeriodicTimer(Tick.Instance, Tick.Instance, HelloInterval, HelloInterval);
@@ -64,7 +62,6 @@ internal sealed class PeersActor : UntypedActor, IWithTimers
             Challenge(link);
     }
 
-    /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         switch (message)

@@ -9,14 +9,12 @@ namespace HotStuff.Cluster;
 /// <summary>Provides the <see cref="PeerGate"/> for <c>akka.remote.adapters</c>.</summary>
 internal sealed class PeerGateProvider : ITransportAdapterProvider
 {
-    /// <inheritdoc/>
     public AkkaTransport Create(AkkaTransport wrappedTransport, ExtendedActorSystem system) => new PeerGate(wrappedTransport, system);
 }
 
 /// <summary>Provides the <see cref="OpsGate"/> for <c>akka.remote.adapters</c>.</summary>
 internal sealed class OpsGateProvider : ITransportAdapterProvider
 {
-    /// <inheritdoc/>
     public AkkaTransport Create(AkkaTransport wrappedTransport, ExtendedActorSystem system) => new OpsGate(wrappedTransport, system);
 }
 
@@ -27,7 +25,6 @@ internal sealed class OpsGateProvider : ITransportAdapterProvider
 internal sealed class CallerRunsExecutor(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {
-    /// <inheritdoc/>
     public override ExecutorService Produce(string id) => new InlineRuns.Executor(id, InlineRuns.RunOnCaller);
 }
 
@@ -35,7 +32,6 @@ internal sealed class CallerRunsExecutor(Config config, IDispatcherPrerequisites
 internal sealed class ReaderRunsExecutor(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {
-    /// <inheritdoc/>
     public override ExecutorService Produce(string id) => new InlineRuns.Executor(id, InlineRuns.RunOnReader);
 }
 
@@ -43,6 +39,5 @@ internal sealed class ReaderRunsExecutor(Config config, IDispatcherPrerequisites
 internal sealed class PoolRunsExecutor(Config config, IDispatcherPrerequisites prerequisites)
     : ExecutorServiceConfigurator(config, prerequisites)
 {
-    /// <inheritdoc/>
     public override ExecutorService Produce(string id) => new InlineRuns.Executor(id, InlineRuns.RunOnPoolOrLast);
 }

@@ -19,7 +19,6 @@ internal sealed class ConsensusMailbox(Settings settings, Config config)
     private readonly long _maxPeerBytes = config.GetLong("max-peer-bytes");
     private readonly int _maxClient = config.GetInt("max-client-messages");
 
-    /// <inheritdoc/>
     public override IMessageQueue Create(IActorRef owner, ActorSystem system) =>
         new Queue(_maxPeer, _maxPeerBytes, _maxClient, MailboxDrops.Of(system))
         {
@@ -43,15 +42,12 @@ internal sealed class ConsensusMailbox(Settings settings, Config config)
         private long _clientsDue;
         private volatile int _count;
 
-        /// <inheritdoc/>
         public bool HasMessages => _count > 0;
 
-        /// <inheritdoc/>
         public int Count => _count;
 
         internal Func<ObserverNodes> Observers { get => _peers.Observers; init => _peers.Observers = value; }
 
-        /// <inheritdoc/>
         public void Enqueue(IActorRef receiver, Envelope envelope)
         {
             lock (_lock)
@@ -79,7 +75,6 @@ internal sealed class ConsensusMailbox(Settings settings, Config config)
             }
         }
 
-        /// <inheritdoc/>
         public bool TryDequeue(out Envelope envelope)
         {
             envelope = default;
@@ -95,7 +90,6 @@ internal sealed class ConsensusMailbox(Settings settings, Config config)
             }
         }
 
-        /// <inheritdoc/>
         public void CleanUp(IActorRef owner, IMessageQueue deadletters)
         {
             while (TryDequeue(out var envelope))

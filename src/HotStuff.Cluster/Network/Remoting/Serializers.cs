@@ -18,16 +18,12 @@ internal sealed class WireSerializer(ExtendedActorSystem system) : SerializerWit
 
     private readonly PeerGateSetup? _gate = system is null ? null : PeerGateSetup.Of(system);
 
-    /// <inheritdoc/>
     public override int Identifier => WireIdentifier;
 
-    /// <inheritdoc/>
     public override string Manifest(object o) => Outbound(o).Manifest;
 
-    /// <inheritdoc/>
     public override byte[] ToBinary(object obj) => Outbound(obj).Bytes;
 
-    /// <inheritdoc/>
     public override object FromBinary(byte[] bytes, string manifest) =>
         _gate?.Endpoints?.Redeem(manifest, bytes) ?? new InboundFrame(manifest, bytes);
 
@@ -44,16 +40,12 @@ internal sealed class GuardedMiscSerializer(ExtendedActorSystem system, Config c
     private readonly MiscMessageSerializer _inner = new(system);
     private readonly FrozenSet<string> _inbound = config.GetStringList("inbound-manifests").ToFrozenSet(StringComparer.Ordinal);
 
-    /// <inheritdoc/>
     public override int Identifier => _inner.Identifier;
 
-    /// <inheritdoc/>
     public override string Manifest(object o) => _inner.Manifest(o);
 
-    /// <inheritdoc/>
     public override byte[] ToBinary(object obj) => _inner.ToBinary(obj);
 
-    /// <inheritdoc/>
     public override object FromBinary(byte[] bytes, string manifest) => manifest is not null && _inbound.Contains(manifest)
         ? _inner.FromBinary(bytes, manifest)
         : throw new SerializationException("rejected an internal Akka message that replicas never send");
@@ -65,16 +57,12 @@ internal sealed class GuardedMiscSerializer(ExtendedActorSystem system, Config c
 /// </summary>
 internal sealed class RejectSerializer(ExtendedActorSystem system, Config config) : SerializerWithStringManifest(system)
 {
-    /// <inheritdoc/>
     public override int Identifier { get; } = config.GetInt("identifier");
 
-    /// <inheritdoc/>
     public override string Manifest(object o) => "";
 
-    /// <inheritdoc/>
     public override byte[] ToBinary(object obj) => throw new SerializationException($"{obj.GetType()} is never sent to another replica");
 
-    /// <inheritdoc/>
     public override object FromBinary(byte[] bytes, string manifest) =>
         throw new SerializationException($"serializer {Identifier} is switched off");
 }

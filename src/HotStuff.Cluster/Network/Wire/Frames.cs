@@ -56,7 +56,6 @@ internal sealed class InboundFrame(string manifest, ReadOnlyMemory<byte> bytes) 
     /// <summary>Null without a connection, as in tests.</summary>
     internal IFrameSource? Source { get; init; }
 
-    /// <inheritdoc/>
     public int Size => Bytes.Length;
 
     TrafficOwner? IOwnedTraffic.Owner => TrafficOwner.Of(Source);

@@ -38,7 +38,6 @@ internal abstract record PeerMessage : IPeerTraffic, IOwnedTraffic
 /// <param name="From">The sender.</param>
 internal abstract record TokenMessage(UInt128 Token, ReplicaId From) : PeerMessage
 {
-    /// <inheritdoc/>
     public override ReplicaId From { get; } = From;
 
     internal override UInt128? LinkToken => Token;
@@ -109,11 +108,9 @@ internal sealed record SnapshotRequest(UInt128 Token, ReplicaId From, long Reque
 internal sealed record SnapshotResponse(UInt128 Token, ReplicaId From, long Request, ReadOnlyMemory<byte> Piece, int Total)
     : TokenMessage(Token, From)
 {
-    /// <inheritdoc/>
     public bool Equals(SnapshotResponse? other) =>
         base.Equals(other) && Request == other.Request && Total == other.Total && Piece.Span.SequenceEqual(other.Piece.Span);
 
-    /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(base.GetHashCode(), Request, Total, Piece.Length);
 }
 
@@ -129,7 +126,6 @@ internal sealed record Hello(ReplicaId From, ReplicaId To, UInt128 Instance, UIn
     /// <summary>The current wire protocol version.</summary>
     public const int CurrentVersion = 2;
 
-    /// <inheritdoc/>
     public override ReplicaId From { get; } = From;
 
     internal IFrameSource? Source { get; init; }
@@ -147,7 +143,6 @@ internal sealed record LinkProof(ReplicaId From, ReplicaId To, UInt128 Nonce, UI
 {
     internal LinkFeatures Features { get; init; }
 
-    /// <inheritdoc/>
     public override ReplicaId From { get; } = From;
 
     internal IFrameSource? Source { get; init; }

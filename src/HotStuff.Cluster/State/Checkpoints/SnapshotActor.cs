@@ -52,23 +52,19 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
 
     internal static Props Props(SnapshotSetup setup) => ActorProps.Of(() => new SnapshotActor(setup));
 
-    /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>The first block after which no checkpoint has confirmed the state.</summary>
     private Height Unconfirmed => (_last?.Height ?? Height.Genesis).Next;
 
-    /// <inheritdoc/>
     protected override void PreStart()
     {
         _setup.Peers.Tell(new PeersActor.Subscribe(Self));
         Timers.StartSingleTimer(nameof(ResendShare), new ResendShare(Repetition), Repetition);
     }
 
-    /// <inheritdoc/>
     protected override void PostStop() => _pieces.Close();
 
-    /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         switch ((message as FromPeer)?.Verified ?? message)

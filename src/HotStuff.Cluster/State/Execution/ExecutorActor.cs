@@ -47,7 +47,6 @@ internal sealed class ExecutorActor : UntypedActor, IWithTimers
             setup, after => Timers!.StartSingleTimer(nameof(AnswerDigests), new AnswerDigests(), after));
     }
 
-    /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
     private ReplicatedState State => _setup.State;
@@ -62,7 +61,6 @@ internal sealed class ExecutorActor : UntypedActor, IWithTimers
         return ActorProps.Of(() => new ExecutorActor(setup, committed));
     }
 
-    /// <inheritdoc/>
     protected override void PreStart()
     {
         _recovery.Start(_committed);
@@ -71,14 +69,12 @@ internal sealed class ExecutorActor : UntypedActor, IWithTimers
         _setup.Publish();
     }
 
-    /// <inheritdoc/>
     protected override void PostStop()
     {
         _pause?.Dispose();
         EndSnapshot();
     }
 
-    /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         switch (message)

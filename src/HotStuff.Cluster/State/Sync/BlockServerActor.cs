@@ -27,7 +27,6 @@ internal sealed class BlockServerActor : UntypedActor, IWithTimers
         _queues = new RequestQueues<Serve>(Answer) { Observers = () => setup.Membership.Now.Observers };
     }
 
-    /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>A peer's request, and the link on which to answer.</summary>
@@ -40,7 +39,6 @@ internal sealed class BlockServerActor : UntypedActor, IWithTimers
 
     internal static Props Props(SyncSetup setup) => ActorProps.Of(() => new BlockServerActor(setup));
 
-    /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         switch (message)

@@ -41,19 +41,14 @@ internal sealed class SyncActor : UntypedActor, IWithTimers
 
     internal static Props Props(SyncSetup setup) => ActorProps.Of(() => new SyncActor(setup));
 
-    /// <inheritdoc/>
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <inheritdoc/>
     protected override void PreStart() => _setup.Peers.Tell(new PeersActor.Subscribe(Self));
 
-    /// <inheritdoc/>
     protected override void PostStop() => _catchUp.Dispose();
 
-    /// <inheritdoc/>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate);
 
-    /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         switch (message)

@@ -108,7 +108,6 @@ internal sealed class CertificateIssuer : IDisposable
         return Sign(request, days, formerChain);
     }
 
-    /// <inheritdoc/>
     public void Dispose() => Array.ForEach(_chain, one => one.Dispose());
 
     private static CertificateRequest RequestOf(string name, ECDsa key, X509KeyUsageFlags use)

@@ -22,7 +22,6 @@ internal sealed record AddressNotice(ReplicaId Replica, ReplicaAddress Address, 
     /// <summary>Creates a signed notice.</summary>
     public static AddressNotice Create(IReplicaSigner signer, ChainId chain, ReplicaAddress address, DateTimeOffset now)
     {
-        ArgumentNullException.ThrowIfNull(signer);
         var notice = new AddressNotice(signer.Replica, address, now.ToUnixTimeMilliseconds(), Signature.None);
         return notice with { Signature = signer.Sign(notice.Statement(chain)) };
     }
@@ -47,11 +46,7 @@ internal sealed record AddressNotice(ReplicaId Replica, ReplicaAddress Address, 
     }
 
     /// <summary>Verifies the signature.</summary>
-    public bool IsSigned(ChainId chain, IIdentityKeys keys)
-    {
-        ArgumentNullException.ThrowIfNull(keys);
-        return keys.Verify(Replica, Statement(chain), Signature);
-    }
+    public bool IsSigned(ChainId chain, IIdentityKeys keys) => keys.Verify(Replica, Statement(chain), Signature);
 
     /// <summary>Returns the signed bytes.</summary>
     public byte[] Statement(ChainId chain) => SignedBytes.Address(chain, Content());

@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
-using HotStuff.Bls12381;
 using HotStuff.Consensus;
-using HotStuff.Curves;
 
 namespace HotStuff.Crypto;
 

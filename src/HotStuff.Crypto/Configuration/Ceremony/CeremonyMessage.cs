@@ -56,7 +56,6 @@ internal abstract record CeremonyBody
     /// <param name="EncryptionKey">An X25519 public key, for this ceremony only: 64 hexadecimal digits, lower case.</param>
     public sealed record Enrolment(CeremonyTerms Terms, ReplicaAddress Address, string IdentityKey, string EncryptionKey) : CeremonyBody
     {
-        /// <inheritdoc/>
         public override CeremonyRound Round => CeremonyRound.Roster;
     }
 
@@ -64,7 +63,6 @@ internal abstract record CeremonyBody
     /// <param name="Hash">SHA-256 over session, dealer and Feldman commitments, 64 hexadecimal digits.</param>
     public sealed record Commitment(string Hash) : CeremonyBody
     {
-        /// <inheritdoc/>
         public override CeremonyRound Round => CeremonyRound.Commit;
     }
 
@@ -74,7 +72,6 @@ internal abstract record CeremonyBody
     /// <param name="Shares">Each replica's share, encrypted to it (<see cref="SealedShare"/>).</param>
     public sealed record Deal(ImmutableArray<string> Commitments, string Proof, ImmutableArray<string> Shares) : CeremonyBody
     {
-        /// <inheritdoc/>
         public override CeremonyRound Round => CeremonyRound.Deal;
     }
 
@@ -82,7 +79,6 @@ internal abstract record CeremonyBody
     /// <param name="Against">The accused dealers, if any.</param>
     public sealed record Complaints(ImmutableArray<ReplicaId> Against) : CeremonyBody
     {
-        /// <inheritdoc/>
         public override CeremonyRound Round => CeremonyRound.Complain;
     }
 
@@ -90,7 +86,6 @@ internal abstract record CeremonyBody
     /// <param name="Shares">The disputed shares, revealed for public verification.</param>
     public sealed record Justification(ImmutableArray<RevealedShare> Shares) : CeremonyBody
     {
-        /// <inheritdoc/>
         public override CeremonyRound Round => CeremonyRound.Justify;
     }
 
@@ -100,7 +95,6 @@ internal abstract record CeremonyBody
     /// <param name="Share">Signature share over session and genesis, proving that the share key works.</param>
     public sealed record Confirmation(string Genesis, ImmutableArray<ReplicaId> Qualified, string Share) : CeremonyBody
     {
-        /// <inheritdoc/>
         public override CeremonyRound Round => CeremonyRound.Confirm;
     }
 }

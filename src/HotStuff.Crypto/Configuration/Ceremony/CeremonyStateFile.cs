@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Text.Json.Nodes;
-using HotStuff.Bls12381;
 
 namespace HotStuff.Crypto;
 

@@ -42,6 +42,5 @@ internal abstract record CeremonyStep
 /// <param name="Reason">A short explanation.</param>
 internal readonly record struct Disqualification(ReplicaId Dealer, string Reason)
 {
-    /// <inheritdoc/>
     public override string ToString() => $"{Dealer}: {Reason}";
 }

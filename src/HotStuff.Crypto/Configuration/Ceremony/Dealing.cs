@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
-using HotStuff.Bls12381;
 using HotStuff.Consensus;
 using NSec.Cryptography;
 

@@ -8,14 +8,12 @@ internal sealed class ExchangeDirectory(string path) : ICeremonyBoard
     /// <summary>Maximum file size in bytes.</summary>
     public const int MaxFileBytes = 1024 * 1024;
 
-    /// <inheritdoc/>
     public CeremonyMessage? Read(CeremonyRound round, ReplicaId from)
     {
         var file = NameOf(round, from);
         return File.Exists(file) ? CeremonyMessageFile.Decode(file, ConfigurationFile.Read(file, MaxFileBytes)) : null;
     }
 
-    /// <inheritdoc/>
     public string NameOf(CeremonyRound round, ReplicaId from) =>
         Path.Combine(path, $"{(int)round}-{CeremonyMessageFile.Word(round)}.replica-{from.Index}.json");
 

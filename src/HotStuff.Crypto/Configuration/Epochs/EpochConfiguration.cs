@@ -97,7 +97,6 @@ internal sealed class EpochConfiguration
         new NextEpoch(this, []).Save(path);
     }
 
-    /// <inheritdoc/>
     public override string ToString() => $"{Chain} ({ChainId}), epoch {Epoch.Number}, {Validators.Length} validators";
 
     internal Validator? FindObserver(ReplicaId replica) =>

@@ -70,7 +70,6 @@ internal sealed class NextEpoch
         OwnerChanges? owners = null,
         RevocationList? revoked = null)
     {
-        ArgumentNullException.ThrowIfNull(current);
         var members = validators is null ? current.Validators : [.. validators.OrderBy(validator => validator.Replica)];
         observers ??= current.Observers.ExceptBy(members.Select(member => member.Replica), observer => observer.Replica);
         ImmutableArray<Validator> observing = [.. observers.OrderBy(observer => observer.Replica)];
@@ -121,7 +120,6 @@ internal sealed class NextEpoch
     /// <summary>Like <see cref="TryRead"/>, for a caller that caches the slow validation of the keys.</summary>
     internal static NextEpoch? TryReadWith(CommandSegment change, Func<EpochTerms, EpochConfiguration>? validate)
     {
-        ArgumentNullException.ThrowIfNull(change);
         if (!EpochChange.IsChange(change))
             return null;
         try
@@ -147,7 +145,6 @@ internal sealed class NextEpoch
     /// <summary>Adds an approval, replacing any earlier one by the same key.</summary>
     public NextEpoch Approve(IReplicaSigner signer)
     {
-        ArgumentNullException.ThrowIfNull(signer);
         var approval = new SignatureShare(signer.Replica, signer.Sign(Statement));
         return With([approval]);
     }
@@ -156,7 +153,6 @@ internal sealed class NextEpoch
     /// <exception cref="ConfigurationProblemException">The configurations differ.</exception>
     public NextEpoch Merge(NextEpoch other)
     {
-        ArgumentNullException.ThrowIfNull(other);
         return other.Digest == Digest
             ? With(other.Approvals)
             : throw new ConfigurationProblemException($"the files differ: {Digest} and {other.Digest}");
@@ -165,7 +161,6 @@ internal sealed class NextEpoch
     /// <summary>Explains why the epoch cannot start yet; null if it can.</summary>
     public string? Problem(EpochConfiguration current)
     {
-        ArgumentNullException.ThrowIfNull(current);
         // Tools of 0.6.0 compare this text with the replicas' responses, so it must not depend on anybody's genesis file.
         return ProblemWith(current, new OwnerNames(Configuration.Limits.Owners));
     }
@@ -188,11 +183,7 @@ internal sealed class NextEpoch
     internal bool Describes(EpochConfiguration epoch) => Digest == new NextEpoch(epoch, []).Digest;
 
     /// <summary>Returns the given epoch's validators with a valid approval.</summary>
-    public IReadOnlyList<ReplicaId> ApprovedBy(EpochConfiguration configuration)
-    {
-        ArgumentNullException.ThrowIfNull(configuration);
-        return ApprovedBy(configuration, Approvals, Statement);
-    }
+    public IReadOnlyList<ReplicaId> ApprovedBy(EpochConfiguration configuration) => ApprovedBy(configuration, Approvals, Statement);
 
     /// <summary>
     /// Counts the approvals by current validators; null if the change is malformed. The sender is untrusted, so this method bounds its
@@ -227,7 +218,6 @@ internal sealed class NextEpoch
     /// <summary>Encodes the epoch change command within the current epoch's limits.</summary>
     public CommandSegment ToChange(ProtocolLimits limits)
     {
-        ArgumentNullException.ThrowIfNull(limits);
         return EpochChange.Create(
             Configuration.Epoch, EpochFile.Encode(this, indented: false), limits.MaxCommandBytes, Configuration.Salvage);
     }

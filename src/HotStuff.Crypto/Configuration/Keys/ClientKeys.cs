@@ -16,7 +16,6 @@ internal sealed class ClientKeys : IClientKeys
     private Dictionary<Digest, Session> _young = [];
     private Dictionary<Digest, Session> _old = [];
 
-    /// <inheritdoc/>
     public bool Verify(ReadOnlySpan<byte> sessionKey, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature)
     {
         if (sessionKey.Length != SegmentProof.KeySize || signature.Length != SegmentProof.SignatureSize)

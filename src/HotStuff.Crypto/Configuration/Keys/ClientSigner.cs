@@ -16,10 +16,8 @@ internal sealed class ClientSigner : IClientSigner, IDisposable
         HistoryId = history?.HistoryId ?? default;
     }
 
-    /// <inheritdoc/>
     public ClientId Client { get; }
 
-    /// <inheritdoc/>
     public ReadOnlyMemory<byte> PublicKey { get; }
 
     internal Digest HistoryId { get; }
@@ -30,11 +28,8 @@ internal sealed class ClientSigner : IClientSigner, IDisposable
     public static ClientSigner Create(ChainId chain, Height birth) => new(chain, birth, Key.Create(SignatureAlgorithm.Ed25519));
 
     /// <summary>Generates a session key that is valid from this epoch until the next salvage.</summary>
-    public static ClientSigner CreateIn(EpochConfiguration epoch, Height birth)
-    {
-        ArgumentNullException.ThrowIfNull(epoch);
-        return new(epoch.ChainId, birth, Key.Create(SignatureAlgorithm.Ed25519), epoch.Limits);
-    }
+    public static ClientSigner CreateIn(EpochConfiguration epoch, Height birth) =>
+        new(epoch.ChainId, birth, Key.Create(SignatureAlgorithm.Ed25519), epoch.Limits);
 
     /// <summary>Creates a session from a secret of 32 random bytes, and erases them.</summary>
     internal static ClientSigner Create(ChainId chain, Height birth, byte[] secret, ProtocolLimits? history = null)
@@ -44,7 +39,6 @@ internal sealed class ClientSigner : IClientSigner, IDisposable
         return new ClientSigner(chain, birth, key, history);
     }
 
-    /// <inheritdoc/>
     public Signature Sign(ReadOnlySpan<byte> statement) => new(SignatureAlgorithm.Ed25519.Sign(_key, statement));
 
     /// <summary>Wipes the key.</summary>

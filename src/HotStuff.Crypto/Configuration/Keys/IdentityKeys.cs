@@ -23,7 +23,6 @@ internal sealed class IdentityKeys : IIdentityKeys
     /// <summary>Takes keys in member order.</summary>
     internal IdentityKeys(Committee committee, IEnumerable<string> keys) => _keys = new Ed25519PublicKeys(committee, keys);
 
-    /// <inheritdoc/>
     public bool Verify(ReplicaId replica, ReadOnlySpan<byte> message, Signature signature) =>
         _keys.Verify(replica, message, signature.Bytes.Span);
 }

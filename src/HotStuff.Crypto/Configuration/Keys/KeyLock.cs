@@ -38,7 +38,6 @@ internal sealed class KeyLock : IDisposable
         }
     }
 
-    /// <inheritdoc/>
     public void Dispose() => _file?.Dispose();
 
     /// <summary>Null if access is denied.</summary>

@@ -8,10 +8,8 @@ namespace HotStuff.Crypto;
 /// </summary>
 internal sealed class RememberingSigner(IReplicaSigner signer, IShareCache known) : IReplicaSigner
 {
-    /// <inheritdoc/>
     public ReplicaId Replica => signer.Replica;
 
-    /// <inheritdoc/>
     public Signature SignShare(ReadOnlySpan<byte> statement)
     {
         var signature = signer.SignShare(statement);
@@ -19,6 +17,5 @@ internal sealed class RememberingSigner(IReplicaSigner signer, IShareCache known
         return signature;
     }
 
-    /// <inheritdoc/>
     public Signature Sign(ReadOnlySpan<byte> statement) => signer.Sign(statement);
 }

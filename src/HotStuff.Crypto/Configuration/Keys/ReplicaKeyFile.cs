@@ -46,7 +46,6 @@ public static class ReplicaKeyFile
 
     internal static ReplicaSigner Load(string path, EpochConfiguration configuration, IHsm? hsm)
     {
-        ArgumentNullException.ThrowIfNull(configuration);
         var (fields, keys) = ReadKeys(path, configuration.ChainId, configuration.Signatures, EpochRules.MaxReplica, hsm);
         var epoch = $"epoch {configuration.Epoch.Number}";
         if (configuration.FindNode(keys.Replica) is { } validator)
@@ -57,11 +56,7 @@ public static class ReplicaKeyFile
 
     /// <summary>Loads keys of any epoch of the configuration's chain.</summary>
     /// <exception cref="ConfigurationProblemException">The file is unusable or belongs to another chain.</exception>
-    internal static ReplicaSigner LoadOfAnyEpoch(string path, EpochConfiguration configuration)
-    {
-        ArgumentNullException.ThrowIfNull(configuration);
-        return Read(path, configuration).CreateSigner();
-    }
+    internal static ReplicaSigner LoadOfAnyEpoch(string path, EpochConfiguration configuration) => Read(path, configuration).CreateSigner();
 
     internal static ReplicaKeys Read(string path, EpochConfiguration configuration, IHsm? hsm = null) =>
         Read(path, configuration.ChainId, configuration.Signatures, hsm);

@@ -42,7 +42,6 @@ public sealed class ReplicaKeys
     /// <exception cref="ConfigurationProblemException">The signature scheme has commitments.</exception>
     internal static ReplicaKeys Create(EpochConfiguration configuration, ReplicaId replica)
     {
-        ArgumentNullException.ThrowIfNull(configuration);
         var suite = SignatureSuites.Get(configuration.Signatures);
         if (suite.HasCommitments)
             throw new ConfigurationProblemException(

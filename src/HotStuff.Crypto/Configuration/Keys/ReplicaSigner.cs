@@ -29,11 +29,7 @@ public sealed class ReplicaSigner : IReplicaSigner, IDisposable
     internal bool IsInHsm => _inHsm.Length > 0;
 
     /// <summary>Whether these are a validator's keys.</summary>
-    internal bool HasKeysOf(Validator validator)
-    {
-        ArgumentNullException.ThrowIfNull(validator);
-        return ReplicaPublicKeys.Of(this).AreOf(validator);
-    }
+    internal bool HasKeysOf(Validator validator) => ReplicaPublicKeys.Of(this).AreOf(validator);
 
     internal Signature SignShare(ReadOnlySpan<byte> statement) => _share.Sign(statement);
 

@@ -112,13 +112,10 @@ internal struct PlainSum : IPointSum
 
     public PlainSum() => _point = EdwardsPoint.Neutral;
 
-    /// <inheritdoc/>
     public void Double() => EdwardsPoint.Double(_point, out _point);
 
-    /// <inheritdoc/>
     public readonly void ToPoint(out EdwardsPoint r) => r = _point;
 
-    /// <inheritdoc/>
     public void Add(ReadOnlySpan<ulong> entry, bool isNegative) =>
         EdwardsPoint.AddAffine(_point, Column(entry), Column(entry[1..]), Column(entry[2..]), isNegative, out _point);
 

@@ -18,7 +18,6 @@ internal struct QuadSum : IPointSum
 
     public static bool IsSupported => FieldQuad.IsSupported;
 
-    /// <inheritdoc/>
     public void Double()
     {
         // X, Y, X, Z times X, Y, Y, Z.
@@ -27,11 +26,9 @@ internal struct QuadSum : IPointSum
         Finish(FieldQuad.Carry(new FieldQuad(Combine(p.L0), Combine(p.L1), Combine(p.L2), Combine(p.L3), Combine(p.L4))));
     }
 
-    /// <inheritdoc/>
     public readonly void ToPoint(out EdwardsPoint r) =>
         r = new EdwardsPoint { X = _point.ToElement(0), Y = _point.ToElement(1), T = _point.ToElement(2), Z = _point.ToElement(3) };
 
-    /// <inheritdoc/>
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     [SkipLocalsInit]
     public void Add(ReadOnlySpan<ulong> entry, bool isNegative)

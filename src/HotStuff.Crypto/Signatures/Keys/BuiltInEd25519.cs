@@ -1,5 +1,4 @@
 using HotStuff.Consensus;
-using HotStuff.Curves;
 
 namespace HotStuff.Signatures;
 

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using HotStuff.Bls12381;
 
 namespace HotStuff.Signatures;
 

@@ -1,4 +1,3 @@
-using HotStuff.Bls12381;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
@@ -14,7 +13,6 @@ internal sealed class BlsMultiScheme(Committee committee, MultiSignatureKeys key
 
     private int BitmapSize => SignerBitmap.SizeOf(Committee);
 
-    /// <inheritdoc/>
     public override bool VerifyCombined(ReadOnlySpan<byte> statement, Signature combined)
     {
         var bytes = combined.Bytes.Span;

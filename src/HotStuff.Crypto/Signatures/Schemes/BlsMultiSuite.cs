@@ -1,4 +1,3 @@
-using HotStuff.Bls12381;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
@@ -11,27 +10,21 @@ internal sealed class BlsMultiSuite : ISignatureSuite
 {
     private const int ShareKeySize = BlsPublicKey.Size + BlsSignature.CompressedSize;
 
-    /// <inheritdoc/>
     public string Name => BlsMultiScheme.SchemeName;
 
-    /// <inheritdoc/>
     public string ShareKeyForm =>
         $"a point of G2 and the proof of possession of its secret, together {2 * ShareKeySize} hexadecimal digits";
 
-    /// <inheritdoc/>
     public bool HasCommitments => false;
 
-    /// <inheritdoc/>
     public bool IsShareKey(string key) =>
         Hexadecimal.TryRead(key, ShareKeySize) is { } bytes
         && BlsPublicKey.TryRead(bytes.AsSpan(0, BlsPublicKey.Size)) is { } point
         && point.VerifyPossession(bytes.AsSpan(BlsPublicKey.Size));
 
-    /// <inheritdoc/>
     public string? CommitmentProblem(int quorum, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments) =>
         commitments.Count == 0 ? null : $"{commitments.Count}; {Name} uses none";
 
-    /// <inheritdoc/>
     public QuorumKeys GenerateKeys(int replicas, int quorum, Func<int, byte[]> random)
     {
         using var source = new BlsKeyText.Source(random);
@@ -47,11 +40,9 @@ internal sealed class BlsMultiSuite : ISignatureSuite
         return new QuorumKeys(secrets, shareKeys, []);
     }
 
-    /// <inheritdoc/>
     public IShareSigner? ImportShare(ReadOnlySpan<byte> secret) =>
         BlsSecretKey.TryRead(secret) is { } key ? new BlsShareSigner(key, ShareKeyOf, BlsMultiScheme.Hashes.Of) : null;
 
-    /// <inheritdoc/>
     public IQuorumScheme CreateScheme(
         Committee committee, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments, IShareCache? known = null) =>
         new BlsMultiScheme(

@@ -1,4 +1,3 @@
-using HotStuff.Bls12381;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
@@ -25,24 +24,20 @@ internal abstract class BlsQuorumScheme : IQuorumScheme
         _keys = keys;
     }
 
-    /// <inheritdoc/>
     public bool CombinesAtOnce => false;
 
     private protected Committee Committee { get; }
 
-    /// <inheritdoc/>
     public bool VerifyShare(ReadOnlySpan<byte> statement, SignatureShare share) =>
         Committee.Contains(share.Signer)
         && share.Signature.Bytes.Length == BlsSignature.UncompressedSize
         && (!_keys.IsSuspect(ParticipantOf(share.Signer)) || _keys.VerifyShare(Hash(statement), ShareOf(share)));
 
-    /// <inheritdoc/>
     public bool ProvesShare(ReadOnlySpan<byte> statement, SignatureShare share) =>
         Committee.Contains(share.Signer)
         && share.Signature.Bytes.Length == BlsSignature.UncompressedSize
         && _keys.VerifyShare(Hash(statement), ShareOf(share));
 
-    /// <inheritdoc/>
     public CombineResult Combine(ReadOnlySpan<byte> statement, IReadOnlyList<SignatureShare> shares)
     {
         var combined = new byte[BlsSignature.CompressedSize];
@@ -53,7 +48,6 @@ internal abstract class BlsQuorumScheme : IQuorumScheme
             : new CombineResult.BadShares([.. bad.Select(participant => Committee.MemberAt(participant - 1))]);
     }
 
-    /// <inheritdoc/>
     public abstract bool VerifyCombined(ReadOnlySpan<byte> statement, Signature combined);
 
     private protected int ParticipantOf(ReplicaId replica) => Committee.PositionOf(replica) + 1;

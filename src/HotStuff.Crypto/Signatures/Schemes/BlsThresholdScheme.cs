@@ -1,4 +1,3 @@
-using HotStuff.Bls12381;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
@@ -10,7 +9,6 @@ internal sealed class BlsThresholdScheme(Committee committee, ThresholdKeys keys
 {
     internal const string SchemeName = "bls";
 
-    /// <inheritdoc/>
     public override bool VerifyCombined(ReadOnlySpan<byte> statement, Signature combined) =>
         combined.Bytes.Length == BlsSignature.CompressedSize && keys.Verify(Hash(statement), combined.Bytes.Span);
 

@@ -1,4 +1,3 @@
-using HotStuff.Bls12381;
 using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
@@ -9,19 +8,14 @@ namespace HotStuff.Crypto;
 /// </summary>
 internal sealed class BlsThresholdSuite : ISignatureSuite
 {
-    /// <inheritdoc/>
     public string Name => BlsThresholdScheme.SchemeName;
 
-    /// <inheritdoc/>
     public string ShareKeyForm => $"a point of G2, {2 * BlsPublicKey.Size} hexadecimal digits";
 
-    /// <inheritdoc/>
     public bool HasCommitments => true;
 
-    /// <inheritdoc/>
     public bool IsShareKey(string key) => BlsKeyText.TryRead(key) is not null;
 
-    /// <inheritdoc/>
     public string? CommitmentProblem(int quorum, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments)
     {
         if (shareKeys.Count > ThresholdKeys.MaxParticipants)
@@ -41,7 +35,6 @@ internal sealed class BlsThresholdSuite : ISignatureSuite
         return null;
     }
 
-    /// <inheritdoc/>
     public QuorumKeys GenerateKeys(int replicas, int quorum, Func<int, byte[]> random)
     {
         using var source = new BlsKeyText.Source(random);
@@ -52,11 +45,9 @@ internal sealed class BlsThresholdSuite : ISignatureSuite
             [.. deal.Commitments.Coefficients.Select(BlsKeyText.Of)]);
     }
 
-    /// <inheritdoc/>
     public IShareSigner? ImportShare(ReadOnlySpan<byte> secret) =>
         BlsSecretKey.TryRead(secret) is { } key ? new BlsShareSigner(key, ShareKeyOf, BlsThresholdScheme.Hashes.Of) : null;
 
-    /// <inheritdoc/>
     public IQuorumScheme CreateScheme(
         Committee committee, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments, IShareCache? known = null) =>
         new BlsThresholdScheme(committee, new ThresholdKeys(BlsKeyText.Group(commitments), shareKeys.Count));

@@ -28,7 +28,6 @@ internal sealed class Ed25519QuorumScheme : IQuorumScheme
         _known = known;
     }
 
-    /// <inheritdoc/>
     public bool CombinesAtOnce => _known is not null;
 
     /// <summary>Number of signature verifications, excluding cache hits.</summary>
@@ -36,7 +35,6 @@ internal sealed class Ed25519QuorumScheme : IQuorumScheme
 
     private int BitmapSize => SignerBitmap.SizeOf(_committee);
 
-    /// <inheritdoc/>
     public bool VerifyShare(ReadOnlySpan<byte> statement, SignatureShare share)
     {
         if (!_committee.Contains(share.Signer) || share.Signature.Bytes.Length != ShareSize)
@@ -52,7 +50,6 @@ internal sealed class Ed25519QuorumScheme : IQuorumScheme
         return true;
     }
 
-    /// <inheritdoc/>
     public bool ProvesShare(ReadOnlySpan<byte> statement, SignatureShare share) => VerifyShare(statement, share);
 
     /// <inheritdoc/>

@@ -6,33 +6,25 @@ namespace HotStuff.Crypto;
 /// <summary>Ed25519 signature lists: 64 bytes per signer, cheapest for small committees.</summary>
 internal sealed class Ed25519Suite : ISignatureSuite
 {
-    /// <inheritdoc/>
     public string Name => Ed25519QuorumScheme.SchemeName;
 
-    /// <inheritdoc/>
     public string ShareKeyForm => Ed25519PublicKeys.Allowed;
 
-    /// <inheritdoc/>
     public bool HasCommitments => false;
 
-    /// <inheritdoc/>
     public bool IsShareKey(string key) => Ed25519PublicKeys.IsKey(key);
 
-    /// <inheritdoc/>
     public string? CommitmentProblem(int quorum, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments) =>
         commitments.Count == 0 ? null : $"{commitments.Count}; {Name} uses none";
 
-    /// <inheritdoc/>
     public QuorumKeys GenerateKeys(int replicas, int quorum, Func<int, byte[]> random)
     {
         var secrets = Enumerable.Range(0, replicas).Select(_ => random(Ed25519Keys.SecretSize)).ToArray();
         return new QuorumKeys(secrets, [.. secrets.Select(secret => Ed25519Keys.PublicKeyOf(secret))], []);
     }
 
-    /// <inheritdoc/>
     public IShareSigner ImportShare(ReadOnlySpan<byte> secret) => new Signer(Ed25519Keys.Import(secret));
 
-    /// <inheritdoc/>
     public IQuorumScheme CreateScheme(
         Committee committee, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments, IShareCache? known = null) =>
         new Ed25519QuorumScheme(committee, shareKeys, known);

@@ -1,5 +1,3 @@
-using HotStuff.Bls12381;
-
 namespace HotStuff.Signatures;
 
 /// <summary>

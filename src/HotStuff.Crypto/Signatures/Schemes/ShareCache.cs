@@ -17,11 +17,9 @@ internal sealed class ShareCache : IShareCache
     /// <summary>Number of cache hits.</summary>
     public long Hits => Interlocked.Read(ref _hits);
 
-    /// <inheritdoc/>
     public Digest KeyOf(ReadOnlySpan<byte> statement, SignatureShare share) =>
         DigestCache.KeyOf(share.Signer.Index, statement, share.Signature.Bytes.Span);
 
-    /// <inheritdoc/>
     public bool Contains(Digest key)
     {
         if (!_known.Contains(key))
@@ -30,7 +28,6 @@ internal sealed class ShareCache : IShareCache
         return true;
     }
 
-    /// <inheritdoc/>
     public void Add(Digest key) => _known.Add(key);
 }
 

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using HotStuff.Cluster;
 using static HotStuff.Operator.OperatorPalettes;
 
 namespace HotStuff.Operator;
@@ -15,13 +14,10 @@ internal sealed class ActorPalette : ICommandPalette
     private static readonly CommandOption Sought = new(
         "-p", "--path", "PATH", "The actor's path, such as /user/consensus", IsRequired: true);
 
-    /// <inheritdoc/>
     public string Name => "actor";
 
-    /// <inheritdoc/>
     public string Description => "The actors of this node";
 
-    /// <inheritdoc/>
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
         Command("hierarchy", "Lists actors by path, with the roles of the main ones", Hierarchy, Depth, Start),

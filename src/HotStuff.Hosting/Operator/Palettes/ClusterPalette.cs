@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using HotStuff.Cluster;
 using static HotStuff.Operator.OperatorPalettes;
 
 namespace HotStuff.Operator;
@@ -12,13 +11,10 @@ internal sealed class ClusterPalette : ICommandPalette
     private static readonly CommandOption Target = new(
         "-a", "--address", "ADDRESS", "The member's address, as host:port or as printed by 'cluster show' (default: this node)");
 
-    /// <inheritdoc/>
     public string Name => "cluster";
 
-    /// <inheritdoc/>
     public string Description => "The management cluster, which does not affect consensus";
 
-    /// <inheritdoc/>
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
         Command("show", "Lists the nodes", Show),

@@ -1,5 +1,4 @@
 using HotStuff.Client;
-using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using static HotStuff.Operator.OperatorPalettes;
@@ -14,13 +13,10 @@ internal sealed class HotStuffPalette : ICommandPalette
     private static readonly CommandOption MaxOption = new(
         "-n", "--blocks", "N", $"The number of blocks, 1 to {IOperatedNode.MaxBlocks} (default 10)");
 
-    /// <inheritdoc/>
     public string Name => "hotstuff";
 
-    /// <inheritdoc/>
     public string Description => "The replica of this node";
 
-    /// <inheritdoc/>
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
         Command("status", "Shows version, view, leader, heights, peers and counters", Status, Digest),

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using HotStuff.Cluster;
 using HotStuff.StateMachine;
 
 namespace HotStuff.Operator;

@@ -1,4 +1,3 @@
-using HotStuff.Cluster;
 using static HotStuff.Operator.OperatorPalettes;
 
 namespace HotStuff.Operator;
@@ -9,13 +8,10 @@ internal sealed class LogPalette : ICommandPalette
     private static readonly CommandOption Past = new(
         "-n", "--lines", "N", $"The number of recent lines to show, 0 to {ILogControl.MaxPast} (default 10)");
 
-    /// <inheritdoc/>
     public string Name => "log";
 
-    /// <inheritdoc/>
     public string Description => "The log of this node";
 
-    /// <inheritdoc/>
     public IReadOnlyList<OperatorCommand> Commands { get; } =
     [
         Command("tail", "Shows the most recent log lines, then prints each new line", Tail, Past),

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Akka.Actor;
-using HotStuff.Cluster;
 using static HotStuff.Operator.OperatorPalettes;
 
 namespace HotStuff.Operator;

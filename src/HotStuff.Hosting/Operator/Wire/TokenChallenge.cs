@@ -1,7 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
-using HotStuff.Cluster;
 using HotStuff.Crypto;
 
 namespace HotStuff.Operator;

@@ -1,5 +1,4 @@
 using HotStuff.Client;
-using HotStuff.Cluster;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.HttpResults;

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using HotStuff.Client;
-using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using Microsoft.AspNetCore.Mvc;

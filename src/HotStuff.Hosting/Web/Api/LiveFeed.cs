@@ -2,7 +2,6 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using HotStuff.Cluster;
 using Microsoft.AspNetCore.Http;
 
 namespace HotStuff.Web;

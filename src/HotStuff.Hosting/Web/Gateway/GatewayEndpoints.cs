@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text;
 using System.Web;
 using HotStuff.Client;
-using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;

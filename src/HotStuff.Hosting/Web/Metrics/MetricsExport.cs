@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using HotStuff.Cluster;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using OpenTelemetry;

@@ -1,7 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.IO.Enumeration;
 using HotStuff.Client;
-using HotStuff.Cluster;
 using HotStuff.Cluster.Clients;
 using HotStuff.Transport;
 

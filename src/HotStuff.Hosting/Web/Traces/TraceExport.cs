@@ -1,4 +1,3 @@
-using HotStuff.Cluster;
 using HotStuff.Consensus;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;

@@ -2,9 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
-using HotStuff.Client;
-using HotStuff.Crypto;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Samples.Tests;
 

@@ -14,7 +14,6 @@ internal sealed class WriterActor(IReplicaStore store) : UntypedActor
     /// <summary>Props of the actor.</summary>
     public static Props Props(IReplicaStore store) => Akka.Actor.Props.Create(() => new WriterActor(store));
 
-    /// <inheritdoc/>
     protected override void OnReceive(object message)
     {
         if (message is not Write write)

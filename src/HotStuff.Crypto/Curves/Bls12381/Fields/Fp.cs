@@ -52,10 +52,8 @@ internal readonly partial struct Fp : IField<Fp>
         }
     }
 
-    /// <inheritdoc/>
     public static Fp Zero => default;
 
-    /// <inheritdoc/>
     public static Fp One => FpConstants.One;
 
     /// <summary>a + b, limb by limb: the bounds add up.</summary>
@@ -105,7 +103,6 @@ internal readonly partial struct Fp : IField<Fp>
             (3 * a.L4) - (2 * b.L4) + (16 * P4), (3 * a.L5) - (2 * b.L5) + (16 * P5), (3 * a.L6) - (2 * b.L6) + (16 * P6), 16,
             FpBound.OfThreeAndTwo(a.Bound, b.Bound), out r);
 
-    /// <inheritdoc/>
     public static void TimesThreeB(in Fp a, out Fp r) => Times(a, 12, out r);
 
     /// <summary>Returns b for an all-ones mask, and a for a zero mask.</summary>

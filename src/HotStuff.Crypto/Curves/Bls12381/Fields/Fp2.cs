@@ -18,20 +18,16 @@ internal struct Fp2 : IField<Fp2>
     /// <summary>The larger of the coefficients' bounds; 0 in release builds.</summary>
     internal readonly int MaxBound => Math.Max(C0.Bound.Value, C1.Bound.Value);
 
-    /// <inheritdoc/>
     public static Fp2 Zero => default;
 
-    /// <inheritdoc/>
     public static Fp2 One => new() { C0 = Fp.One };
 
-    /// <inheritdoc/>
     public static void Mul(in Fp2 a, in Fp2 b, out Fp2 r)
     {
         Fp2Wide.Mul(a, b, out var wide);
         Fp2Wide.Reduce(wide, out r);
     }
 
-    /// <inheritdoc/>
     public static void Sqr(in Fp2 a, out Fp2 r)
     {
         Fp2Wide.Sqr(a, out var wide);
@@ -44,14 +40,12 @@ internal struct Fp2 : IField<Fp2>
         Fp.Mul(a.C1, b, out r.C1);
     }
 
-    /// <inheritdoc/>
     public static void Add(in Fp2 a, in Fp2 b, out Fp2 r)
     {
         Fp.Add(a.C0, b.C0, out r.C0);
         Fp.Add(a.C1, b.C1, out r.C1);
     }
 
-    /// <inheritdoc/>
     public static void AddCarried(in Fp2 a, in Fp2 b, out Fp2 r)
     {
         Fp.AddCarried(a.C0, b.C0, out r.C0);
@@ -65,24 +59,20 @@ internal struct Fp2 : IField<Fp2>
         Fp.AddLowered(a.C1, b.C1, out r.C1);
     }
 
-    /// <inheritdoc/>
     public static void Sub(in Fp2 a, in Fp2 b, out Fp2 r)
     {
         Fp.Sub(a.C0, b.C0, out r.C0);
         Fp.Sub(a.C1, b.C1, out r.C1);
     }
 
-    /// <inheritdoc/>
     public static void Neg(in Fp2 a, out Fp2 r) => Sub(default, a, out r);
 
-    /// <inheritdoc/>
     public static void Times(in Fp2 a, uint factor, out Fp2 r)
     {
         Fp.Times(a.C0, factor, out r.C0);
         Fp.Times(a.C1, factor, out r.C1);
     }
 
-    /// <inheritdoc/>
     public static void TimesThreeB(in Fp2 a, out Fp2 r)
     {
         Times(a, 12, out var twelve);    // (2, 1)
@@ -105,14 +95,12 @@ internal struct Fp2 : IField<Fp2>
         Fp.Neg(a.C1, out r.C1);
     }
 
-    /// <inheritdoc/>
     public static void Select(in Fp2 a, in Fp2 b, ulong mask, out Fp2 r)
     {
         Fp.Select(a.C0, b.C0, mask, out r.C0);
         Fp.Select(a.C1, b.C1, mask, out r.C1);
     }
 
-    /// <inheritdoc/>
     public static void Invert(in Fp2 a, out Fp2 r)
     {
         Norm(a, out var norm);
@@ -130,7 +118,6 @@ internal struct Fp2 : IField<Fp2>
         Conjugate(r, out r);
     }
 
-    /// <inheritdoc/>
     public static bool IsZero(in Fp2 a) => Fp.IsZero(a.C0) & Fp.IsZero(a.C1);
 
     /// <summary>Whether a equals b. The bound of b must be at most (8, any).</summary>

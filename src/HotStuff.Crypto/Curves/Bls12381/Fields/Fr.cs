@@ -160,13 +160,10 @@ internal readonly struct Fr : IEquatable<Fr>
 
     public bool IsZero => (_l0 | _l1 | _l2 | _l3) == 0;
 
-    /// <inheritdoc/>
     public bool Equals(Fr other) => ((_l0 ^ other._l0) | (_l1 ^ other._l1) | (_l2 ^ other._l2) | (_l3 ^ other._l3)) == 0;
 
-    /// <inheritdoc/>
     public override bool Equals(object? obj) => obj is Fr other && Equals(other);
 
-    /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(_l0, _l1, _l2, _l3);
 
     private static Fr Plain(ReadOnlySpan<byte> source) => new(

@@ -48,13 +48,10 @@ internal sealed class BlsPublicKey : IEquatable<BlsPublicKey>
     /// <summary>Verifies a proof of possession. Never throws.</summary>
     public bool VerifyPossession(ReadOnlySpan<byte> proof) => Verify(HashedMessage.OfKey(_encoded), proof);
 
-    /// <inheritdoc/>
     public bool Equals(BlsPublicKey? other) => other is not null && _encoded.AsSpan().SequenceEqual(other._encoded);
 
-    /// <inheritdoc/>
     public override bool Equals(object? obj) => Equals(obj as BlsPublicKey);
 
-    /// <inheritdoc/>
     public override int GetHashCode() => BitConverter.ToInt32(_encoded, Size - sizeof(int));
 
     internal static BlsPublicKey FromPoint(in Point<Fp2> point) =>

@@ -29,7 +29,6 @@ internal sealed record ThresholdDeal(IReadOnlyList<BlsSecretKey> Shares, Feldman
     /// <summary>The group's public keys.</summary>
     public ThresholdKeys Keys() => new(Commitments, Shares.Count);
 
-    /// <inheritdoc/>
     public void Dispose()
     {
         foreach (var share in Shares)
