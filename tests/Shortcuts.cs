@@ -29,10 +29,10 @@ internal static class Shortcuts
             RocksDbStore.Open(path, chain, replica: null, limits, durability);
     }
 
-    extension(SegmentResults)
+    extension(BatchResults)
     {
-        public static SegmentResults? TryRead(ClientId client, long firstSequence, int count, ReadOnlyMemory<byte> encoded) =>
-            SegmentResults.TryRead(client, firstSequence, count, encoded, null);
+        public static BatchResults? TryRead(ClientId client, long firstSequence, int count, ReadOnlyMemory<byte> encoded) =>
+            BatchResults.TryRead(client, firstSequence, count, encoded, null);
     }
 
     extension(ClientTable)
@@ -41,8 +41,8 @@ internal static class Shortcuts
             ClientTable.TryRead(ref reader, limits, limits.ClientWindow, counters);
     }
 
-    public static SegmentResults Execute(this ClientTable table, CommandSegment segment, IStateMachine machine, Height height = default) =>
-        table.Execute(segment, machine, new CommandContext { Height = height });
+    public static BatchResults Execute(this ClientTable table, CommandBatch batch, IStateMachine machine, Height height = default) =>
+        table.Execute(batch, machine, new CommandContext { Height = height });
 
     public static byte[] Encode(this DisseminationMessage message)
     {

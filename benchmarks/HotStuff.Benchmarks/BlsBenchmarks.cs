@@ -1,5 +1,4 @@
 using BenchmarkDotNet.Attributes;
-using HotStuff.Bls12381;
 using HotStuff.Curves;
 
 namespace HotStuff.Benchmarks;

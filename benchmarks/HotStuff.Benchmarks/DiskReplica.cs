@@ -31,7 +31,7 @@ internal sealed class DiskReplica : IDisposable
     /// <summary>How long each checkpoint took. Read it after <see cref="TakeCheckpoint"/>.</summary>
     public List<TimeSpan> Checkpoints { get; } = [];
 
-    public IReadOnlyList<SegmentResults> Execute(Block block)
+    public IReadOnlyList<BatchResults> Execute(Block block)
     {
         var results = State.Execute(block);
         if (State.IsSnapshotDue)

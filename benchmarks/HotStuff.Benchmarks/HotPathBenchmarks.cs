@@ -15,7 +15,7 @@ public class HotPathBenchmarks
     private ClientSigner _client = null!;
     private Genesis _genesis = null!;
     private QuorumCertificate _certificate = null!;
-    private CommandSegment _segment = null!;
+    private CommandBatch _batch = null!;
     private Block _block = null!;
     private Vote _vote = null!;
     private long _sequence = 1;
@@ -32,13 +32,13 @@ public class HotPathBenchmarks
         _vote = new Vote(statement, shares[1]);
         _certificate = new MessageVerifier(genesis).Combine(statement, shares).Certificate!.Value;
         _client = ClientSigner.Create(genesis.ChainId, Height.Genesis);
-        _segment = Segment(1);
+        _batch = Batch(1);
         _block = (Block)Encode_a_block_of_400();
     }
 
     [Benchmark]
     public object Encode_a_block_of_400() => Block.Create(
-        _genesis.ChainId, Epoch.Genesis, new View(2), new Height(2), DateTimeOffset.UnixEpoch, default, _certificate, [_segment], [],
+        _genesis.ChainId, Epoch.Genesis, new View(2), new Height(2), DateTimeOffset.UnixEpoch, default, _certificate, [_batch], [],
         _limits.BatchDigests);
 
     [Benchmark]
@@ -55,12 +55,12 @@ public class HotPathBenchmarks
     public object Execute_empty_commands()
     {
         var table = new ClientTable(_limits);
-        return table.Execute(_segment, new KeyValueStore());
+        return table.Execute(_batch, new KeyValueStore());
     }
 
     [Benchmark]
-    public object Form_a_segment_of_400() => Segment(_sequence += Commands);
+    public object Form_a_batch_of_400() => Batch(_sequence += Commands);
 
-    private CommandSegment Segment(long first) =>
-        CommandSegment.Create(_genesis.ChainId, _client, first, new Height(1000), [.. Enumerable.Repeat(ReadOnlyMemory<byte>.Empty, Commands)]);
+    private CommandBatch Batch(long first) =>
+        CommandBatch.Create(_genesis.ChainId, _client, first, new Height(1000), [.. Enumerable.Repeat(ReadOnlyMemory<byte>.Empty, Commands)]);
 }

@@ -116,7 +116,7 @@ internal sealed class IdentifierLoad : IDisposable
             Fingerprint.OfBytes(BitConverter.GetBytes(id)),
             deadline,
             Envelope.Call(new Pay(Account: id % 100, Cents: 1), TypedJson.Latest)));
-        var batch = CommandSegment.Create(Chain, _client, _sequence, height, [.. commands]);
+        var batch = CommandBatch.Create(Chain, _client, _sequence, height, [.. commands]);
         _sequence += count;
         var results = _replica.Execute(Block.Create(
             Chain, Epoch.Genesis, new View(height.Number), height, _time, default, Block.GenesisCertificate(Chain), [batch], [],

@@ -85,7 +85,7 @@ internal sealed class LargeState : IDisposable
         for (var first = 0; first < count; first += BlockCommands)
         {
             var commands = Enumerable.Range(first, Math.Min(BlockCommands, count - first)).Select(i => (ReadOnlyMemory<byte>)command(i));
-            var batch = CommandSegment.Create(Chain, _client, _sequence, _state.Height.Next, [.. commands]);
+            var batch = CommandBatch.Create(Chain, _client, _sequence, _state.Height.Next, [.. commands]);
             var (height, justify) = (_state.Height.Next, Block.GenesisCertificate(Chain));
             var block = Block.Create(
                 Chain, Epoch.Genesis, new View(height.Number), height, DateTimeOffset.UnixEpoch, default, justify, [batch], [],

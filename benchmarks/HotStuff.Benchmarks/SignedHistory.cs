@@ -70,7 +70,7 @@ internal sealed class SignedHistory : IDisposable
             Random.Shared.NextBytes(value);
             return (ReadOnlyMemory<byte>)KeyValueCommand.Put(BitConverter.GetBytes((first + i) % Entries), value);
         });
-        var batch = CommandSegment.Create(Chain, _client, first, height, [.. commands]);
+        var batch = CommandBatch.Create(Chain, _client, first, height, [.. commands]);
         var time = DateTimeOffset.FromUnixTimeMilliseconds(_start.ToUnixTimeMilliseconds() + height.Number);
         return Block.Create(
             Chain, Epoch.Genesis, new View(height.Number), height, time, default, _justify, [batch], [], _genesis.Limits.BatchDigests);

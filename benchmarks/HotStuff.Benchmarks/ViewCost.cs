@@ -52,8 +52,8 @@ internal sealed class ViewCost
         _cluster.Start();
         for (var sequence = 1; sequence <= FirstView + Views; sequence++)
         {
-            var batch = CommandSegment.Create(committee.Chain, client, sequence, new Height(1000), [KeyValueCommand.Noop([])]);
-            foreach (var leader in committee.Members.Take(FirstView + Views + 1))
+            var batch = CommandBatch.Create(committee.Chain, client, sequence, new Height(1000), [KeyValueCommand.Noop([])]);
+            foreach (var leader in committee.Validators.Take(FirstView + Views + 1))
                 _cluster.Submit(leader, batch);
         }
 

@@ -1,4 +1,3 @@
-using HotStuff.Bls12381;
 using HotStuff.Bls12381.Fuzz;
 using SharpFuzz;
 

@@ -82,7 +82,7 @@ internal sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyLi
     private Validator Locate(Validator node) => Addresses?.Present(node) ?? node;
 
     private List<ReplicaId> Missing =>
-        [.. Configuration.Committee.Members.Where((_, i) => !(Replicas.ElementAtOrDefault(i)?.Epoch >= Configuration.Epoch))];
+        [.. Configuration.Committee.Validators.Where((_, i) => !(Replicas.ElementAtOrDefault(i)?.Epoch >= Configuration.Epoch))];
 }
 
 /// <summary>A future validator.</summary>

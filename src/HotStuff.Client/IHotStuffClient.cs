@@ -133,7 +133,7 @@ public interface IResultSink
 
 /// <summary>A client's counters since it connected.</summary>
 /// <param name="Connected">Replicas connected now.</param>
-/// <param name="SegmentsSent">Batches sent for the first time.</param>
+/// <param name="BatchesSent">Batches sent for the first time.</param>
 /// <param name="Resends">Batches resent.</param>
 /// <param name="RepliesCounted">Replies verified and counted.</param>
 /// <param name="RepliesNotNeeded">Replies skipped unverified: already decided, or from another epoch.</param>
@@ -143,7 +143,7 @@ public interface IResultSink
 /// <param name="Malformed">Unreadable messages; each closed a connection.</param>
 public sealed record ClientStatistics(
     int Connected,
-    long SegmentsSent,
+    long BatchesSent,
     long Resends,
     long RepliesCounted,
     long RepliesNotNeeded,

@@ -70,7 +70,7 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
     }
 
     /// <summary>Adds a block with one batch of the table's client.</summary>
-    public SegmentResults Execute(ClientTable table, CommandSegment batch)
+    public BatchResults Execute(ClientTable table, CommandBatch batch)
     {
         var height = new Height(++Height);
         _time = Now;

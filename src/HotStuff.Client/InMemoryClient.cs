@@ -220,8 +220,8 @@ public sealed class InMemoryClient : IHotStuffClient
     private CommandResult Execute(ReadOnlyMemory<byte> command)
     {
         RequireRoom(command);
-        var segment = CommandSegment.Create(_session, ++_executed, [command]);
-        var results = _chain.Execute(_clients, segment).GetEnumerator();
+        var batch = CommandBatch.Create(_session, ++_executed, [command]);
+        var results = _chain.Execute(_clients, batch).GetEnumerator();
         results.MoveNext();
         (_chain.Machine as IExplainedMachine)?.ThrowIfMigrationFailed();
         return results.Current with { Height = new Height(_chain.Height) };

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Client;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
@@ -80,9 +80,9 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     ClusterFeed IOperatedNode.Feed => Feed;
 
-    OpsSystem? IOpsMember.Ops => Ops;
+    OpsSystem? IManagedNode.Ops => Ops;
 
-    string? IOpsMember.WhyNoMembership => _ops.WhyNot;
+    string? IManagedNode.WhyNoMembership => _ops.WhyNot;
 
     /// <inheritdoc/>
     public bool IsPaused => _paused;

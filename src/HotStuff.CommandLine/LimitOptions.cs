@@ -146,7 +146,7 @@ internal sealed class LimitOptions(ProtocolLimits? defaults = null)
     };
 
     private static bool HoldsCommand(ProtocolLimits limits) =>
-        limits.MaxCommandBytes + limits.SegmentOverhead + Varint.MaxSize <= limits.MaxBlockBytes;
+        limits.MaxCommandBytes + limits.BatchOverhead + Varint.MaxSize <= limits.MaxBlockBytes;
 
     private static Option<int?> Count(string name, string description, int min, int max, int? value) =>
         WithDefault(NewOption.OptionalInteger(name, description, min, max), value);

@@ -13,10 +13,10 @@ public sealed class ClientAuthorities : IEquatable<ClientAuthorities>
     public ClientAuthorities(IEnumerable<string> keys)
     {
         Keys = [.. keys.Select(key => key.ToLowerInvariant()).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)];
-        if (Keys.Length is 0 or > MaxKeys || Keys.Any(key => key.Length != 2 * SegmentProof.KeySize || !key.All(char.IsAsciiHexDigit)))
+        if (Keys.Length is 0 or > MaxKeys || Keys.Any(key => key.Length != 2 * BatchProof.KeySize || !key.All(char.IsAsciiHexDigit)))
         {
             throw new ArgumentException(
-                $"There are 1 to {MaxKeys} authorities, each a key of {2 * SegmentProof.KeySize} hexadecimal digits.", nameof(keys));
+                $"There are 1 to {MaxKeys} authorities, each a key of {2 * BatchProof.KeySize} hexadecimal digits.", nameof(keys));
         }
     }
 

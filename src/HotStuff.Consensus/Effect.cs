@@ -41,7 +41,7 @@ internal abstract record Effect
     public sealed record Echo(ConsensusMessage Message) : Effect;
 
     /// <summary>Forward commands to a replica that proposes sooner.</summary>
-    public sealed record PassOn(ReplicaId To, ImmutableArray<CommandSegment> Segments) : Effect
+    public sealed record Forward(ReplicaId To, ImmutableArray<CommandBatch> Batches) : Effect
     {
         /// <inheritdoc cref="Send.IsObsolete"/>
         internal Func<bool>? IsObsolete { get; init; }
@@ -51,7 +51,7 @@ internal abstract record Effect
     internal sealed record ChangeDropped(Epoch Next, Digest Draft, TimeSpan Pause) : Effect;
 
     /// <summary>Tell local clients that their commands were rejected.</summary>
-    public sealed record RefuseCommands(ImmutableArray<CommandSegment> Segments) : Effect;
+    public sealed record RefuseCommands(ImmutableArray<CommandBatch> Batches) : Effect;
 
     /// <summary>
     /// Combine votes; answer with <see cref="ReplicaEvent.CertificateFormed"/> or <see cref="ReplicaEvent.VotesRefused"/>.
@@ -77,7 +77,7 @@ internal abstract record Effect
     /// <param name="Waiting">Local commands for the new epoch.</param>
     /// <param name="KnowsItsPast">Whether recovery was complete.</param>
     public sealed record BeginEpoch(
-        EndCertificate Certificate, Block Closing, ImmutableArray<CommandSegment> Waiting, bool KnowsItsPast) : Effect
+        EndCertificate Certificate, Block Closing, ImmutableArray<CommandBatch> Waiting, bool KnowsItsPast) : Effect
     {
         /// <summary>Proof of the change for peers.</summary>
         public Handover Handover => new(Certificate, EpochChange.In(Closing)!);
@@ -162,7 +162,7 @@ internal enum TimerKind
     Complaint,
 
     /// <summary>Forwards overdue commands.</summary>
-    PassOn,
+    Forward,
 
     /// <summary>Fetches a missing certified block.</summary>
     Fetch,

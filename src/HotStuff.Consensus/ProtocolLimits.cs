@@ -79,7 +79,7 @@ public sealed record ProtocolLimits
     public int TypedFormat { get; init; } = LatestTypedFormat;
 
     /// <summary>Overhead bytes per client batch.</summary>
-    public int SegmentOverhead => CommandSegment.HeaderSize + (Format.HasSignedCommands ? SegmentProof.Size : 0);
+    internal int BatchOverhead => CommandBatch.HeaderSize + (Format.HasSignedCommands ? BatchProof.Size : 0);
 
     /// <summary>Snapshot chunk size: the block payload limit, at most 256 KiB.</summary>
     public int SnapshotChunkBytes => Math.Min(MaxBlockBytes, 256 * 1024);
@@ -190,7 +190,7 @@ public sealed record ProtocolLimits
             return $"typedFormat is {TypedFormat}, but a chain that names its state machine needs 3 or later: add --typed-format 5";
         if (BatchDigests && !SignedCommands)
             return "block version 3 requires signed commands";
-        return MaxCommandBytes + SegmentOverhead + Varint.MaxSize > MaxBlockBytes
+        return MaxCommandBytes + BatchOverhead + Varint.MaxSize > MaxBlockBytes
             ? $"maxCommandBytes is {MaxCommandBytes}; one command must fit a block of {MaxBlockBytes} bytes"
             : null;
     }

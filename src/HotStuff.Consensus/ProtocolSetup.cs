@@ -10,5 +10,5 @@ internal sealed record ProtocolSetup(
     public bool IsValidator => Committee.Contains(Self);
 
     /// <summary>The other validators.</summary>
-    public IEnumerable<ReplicaId> Peers => Committee.Members.Where(peer => peer != Self);
+    public IEnumerable<ReplicaId> Peers => Committee.Validators.Where(peer => peer != Self);
 }

@@ -161,8 +161,8 @@ internal sealed class Replica
 
     internal LeaderDebts Debts { get; }
 
-    /// <inheritdoc cref="Abstention.SlowMembers"/>
-    internal ImmutableArray<ReplicaId> SlowMembers => _abstention.SlowMembers;
+    /// <inheritdoc cref="Abstention.SlowValidators"/>
+    internal ImmutableArray<ReplicaId> SlowValidators => _abstention.SlowValidators;
 
     internal Committee Committee => Setup.Committee;
 
@@ -187,7 +187,7 @@ internal sealed class Replica
     internal bool HasReplacedLock => _safety.HasReplacedLock;
 
     internal SafetyStep StartFrom(SafetyRecord record) =>
-        new SafetyStep.Started(Committee.Epoch, Self, Setup.Rules.Name, [.. Committee.Members], RecordOutline.Of(record));
+        new SafetyStep.Started(Committee.Epoch, Self, Setup.Rules.Name, [.. Committee.Validators], RecordOutline.Of(record));
 
     /// <inheritdoc cref="EpochEnding.Admits"/>
     internal bool Admits(ReplicaEvent.CheckpointFetched fetched) => _ending.Admits(fetched);
@@ -199,10 +199,10 @@ internal sealed class Replica
     internal void Watch(SendQueues queues) => _pool.Watch(queues);
 
     /// <inheritdoc cref="Mempool.AcceptsFromPeer"/>
-    internal void LimitPeers(Func<ReplicaId, CommandSegment, bool> accepts) => _pool.Mempool.AcceptsFromPeer = accepts;
+    internal void LimitPeers(Func<ReplicaId, CommandBatch, bool> accepts) => _pool.Mempool.AcceptsFromPeer = accepts;
 
     /// <inheritdoc cref="DraftSummary"/>
-    internal void SummarizeDrafts(Func<CommandSegment, DraftSummary> summarize) => _pool.Change.Summarize = summarize;
+    internal void SummarizeDrafts(Func<CommandBatch, DraftSummary> summarize) => _pool.Change.Summarize = summarize;
 
     /// <inheritdoc cref="BlockBatching.SetTiming"/>
     internal void SetTiming(TimeSpan now, TimeSpan? viewLength) => _wait.Batching.SetTiming(now, viewLength);
@@ -330,7 +330,7 @@ internal sealed class Replica
                 if (_leadership.NoteDisconnected(lost.Peer))
                     _pool.Reroute();
                 break;
-            case ReplicaEvent.PeerProven proven:
+            case ReplicaEvent.PeerAuthenticated proven:
                 _recoverySteps.OnAuthenticated(proven.Peer);
                 break;
             case ReplicaEvent.TimerFired fired:
@@ -372,7 +372,7 @@ internal sealed class Replica
             case TimerKind.Relay:
                 _relay.NoteTimerExpired();
                 break;
-            case TimerKind.PassOn:
+            case TimerKind.Forward:
                 _pool.OnForwardTimer();
                 break;
             case TimerKind.Fetch:

@@ -56,7 +56,7 @@ internal sealed class ReplicaDriver
     {
         var inputs = Enter(next, _lanes, now);
         if (!begin.Waiting.IsEmpty)
-            inputs.Add(new ReplicaEvent.CommandsArrived(begin.Waiting, PassedOn: false));
+            inputs.Add(new ReplicaEvent.CommandsArrived(begin.Waiting, IsForwarded: false));
         inputs.AddRange(_earlyBatches.TakeAll());
         return inputs;
     }
@@ -108,7 +108,7 @@ internal sealed class ReplicaDriver
             case ReplicaEvent.PeerLost lost:
                 _disconnected.Add(lost.Peer);
                 break;
-            case ReplicaEvent.PeerProven proven:
+            case ReplicaEvent.PeerAuthenticated proven:
                 _disconnected.Remove(proven.Peer);
                 break;
         }
@@ -122,7 +122,7 @@ internal sealed class ReplicaDriver
         if (message is not LaneBatch batch || _settings.SpreadAbove == 0)
             return [];
         if (_lanes is not null)
-            return Replica.Advance(new ReplicaEvent.CommandsArrived([batch.Segment], PassedOn: true) { ForwardedBy = from }, timeOfDay);
+            return Replica.Advance(new ReplicaEvent.CommandsArrived([batch.Batch], IsForwarded: true) { ForwardedBy = from }, timeOfDay);
         _earlyBatches.Add(from, batch, MempoolBounds.Of(Replica.Options, Replica.Committee).PeerBytes);
         return [];
     }
@@ -150,11 +150,11 @@ internal sealed class ReplicaDriver
                 break;
             // Most peers already have the block. If its copies were sent ahead of votes, every following view would time out.
             case Effect.Send { Message: ForwardedProposal { Proposal.Block: var block } } send
-                when _lanes?.IsBulk(send.To, block.Segments) == true:
+                when _lanes?.IsBulk(send.To, block.Batches) == true:
                 _context.Add(send with { IsObsolete = () => _certified.Value >= block.View });
                 break;
             case Effect.Broadcast { Message: Proposal proposal } broadcast when _lanes?.Compactor.Compact(proposal) is { } shortened:
-                var readers = Replica.Committee.Members.Where(_context.Reads).ToImmutableArray();
+                var readers = Replica.Committee.Validators.Where(_context.Reads).ToImmutableArray();
                 _context.Add(broadcast with { Except = readers });
                 foreach (var reader in readers)
                     _context.Send(reader, shortened);

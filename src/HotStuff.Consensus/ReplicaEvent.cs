@@ -114,9 +114,9 @@ internal abstract record ReplicaEvent
     }
 
     /// <summary>Commands arrived.</summary>
-    /// <param name="Segments">Well-formed batches within the limits.</param>
-    /// <param name="PassedOn">Whether a peer forwarded them.</param>
-    public sealed record CommandsArrived(ImmutableArray<CommandSegment> Segments, bool PassedOn) : ReplicaEvent
+    /// <param name="Batches">Well-formed batches within the limits.</param>
+    /// <param name="IsForwarded">Whether a peer forwarded them.</param>
+    public sealed record CommandsArrived(ImmutableArray<CommandBatch> Batches, bool IsForwarded) : ReplicaEvent
     {
         /// <summary>Authenticated peer charged for the mempool space; null if local or unnamed.</summary>
         public ReplicaId? ForwardedBy { get; init; }
@@ -148,7 +148,7 @@ internal abstract record ReplicaEvent
     }
 
     /// <summary>A peer completed a handshake. Earlier messages may be lost.</summary>
-    public sealed record PeerProven(ReplicaId Peer) : ReplicaEvent
+    public sealed record PeerAuthenticated(ReplicaId Peer) : ReplicaEvent
     {
         internal override Epoch? InEpoch => null;
     }

@@ -10,10 +10,10 @@ internal sealed record ReplicaOptions
     public PacemakerSettings Pacemaker { get; init; } = new();
 
     /// <summary>Maximum commands per block that this replica proposes, capped by <see cref="ProtocolLimits.MaxBlockCommands"/>.</summary>
-    public int BatchCommands { get; init; } = int.MaxValue;
+    public int ProposalMaxCommands { get; init; } = int.MaxValue;
 
     /// <summary>Maximum payload bytes per block that this replica proposes, capped by <see cref="ProtocolLimits.MaxBlockBytes"/>.</summary>
-    public int BatchBytes { get; init; } = int.MaxValue;
+    public int ProposalMaxBytes { get; init; } = int.MaxValue;
 
     /// <summary>Maximum pending local commands. Peers share a second budget of this size (<see cref="MempoolBounds"/>).</summary>
     public int MempoolCommands { get; init; } = 200_000;
@@ -35,9 +35,9 @@ internal sealed record ReplicaOptions
     /// </summary>
     internal TimeSpan MaxBlockAge => ClockTolerance + (2 * Pacemaker.MaxTimeout);
 
-    internal int OwnBlockCommands => Math.Min(BatchCommands, Limits.MaxBlockCommands);
+    internal int OwnBlockCommands => Math.Min(ProposalMaxCommands, Limits.MaxBlockCommands);
 
-    internal int OwnBlockBytes => Math.Min(BatchBytes, Limits.MaxBlockBytes);
+    internal int OwnBlockBytes => Math.Min(ProposalMaxBytes, Limits.MaxBlockBytes);
 }
 
 /// <summary>Stored state at startup.</summary>
@@ -118,7 +118,7 @@ internal sealed record ProtocolStatus(
     /// <summary>The view of the last committed block.</summary>
     public View CommittedView { get; init; }
 
-    /// <summary>Whether recovery is running, which suspends voting.</summary>
+    /// <summary>Whether recovery is running, which excludes voting.</summary>
     public bool IsRemembering { get; init; }
 
     /// <summary>Peers' clock offset, positive if ahead; null within tolerance. Beyond it, blocks are rejected.</summary>
@@ -137,10 +137,10 @@ internal sealed record ProtocolStatus(
     public bool HasAbandonedCommands { get; init; }
 
     /// <summary>The oldest pending batch; null if there is none.</summary>
-    internal SegmentKey? OldestPending { get; init; }
+    internal BatchKey? OldestPending { get; init; }
 
     /// <summary>The approved epoch change that waits for its commit, or for the epoch's end certificate; null if there is none.</summary>
-    internal SegmentKey? UnfinishedChange { get; init; }
+    internal BatchKey? UnfinishedChange { get; init; }
 
     /// <inheritdoc cref="PendingChange.LastDropped"/>
     internal Digest? DroppedDraft { get; init; }

@@ -45,7 +45,7 @@ internal sealed class CertificateLedger(Func<Epoch, IProtocolRules> rules)
             case ReplicaEvent.BlocksFetched fetched:
                 Note(fetched.Blocks);
                 break;
-            case ReplicaEvent.CommandsArrived { Segments: [var change] } when EpochChange.IsChange(change):
+            case ReplicaEvent.CommandsArrived { Batches: [var change] } when EpochChange.IsChange(change):
                 if (EpochChange.SalvageOf(change) is { From: var from })
                 {
                     Certified(from);

@@ -18,7 +18,7 @@ internal sealed class Invariants
     private readonly List<BlockId> _chain = [];
     private readonly List<long> _distinct = [0];
     private readonly HashSet<(ClientId, long)> _ordered = [];
-    private readonly Dictionary<ClientId, Dictionary<SegmentKey, Digest>> _given = [];
+    private readonly Dictionary<ClientId, Dictionary<BatchKey, Digest>> _given = [];
     private readonly Dictionary<Epoch, MempoolBounds> _bounds = [];
     private readonly Memory[] _memories;
     private readonly ModelChecker _model;
@@ -63,11 +63,11 @@ internal sealed class Invariants
     public bool IsCommitted(ClientId client, long sequence) => _ordered.Contains((client, sequence));
 
     /// <summary>Registers an honest client's batch. Only registered batches may then commit in its name.</summary>
-    public void Gives(CommandSegment segment)
+    public void Gives(CommandBatch batch)
     {
-        if (!_given.TryGetValue(segment.Client, out var given))
-            _given.Add(segment.Client, given = []);
-        given[segment.Key] = segment.BodyDigest;
+        if (!_given.TryGetValue(batch.Client, out var given))
+            _given.Add(batch.Client, given = []);
+        given[batch.Key] = batch.BodyDigest;
     }
 
     /// <summary>Records a disk rollback. The lock may regress, but the replica must not contradict earlier signatures.</summary>
@@ -268,12 +268,12 @@ internal sealed class Invariants
     private static void CheckPayload(SimulatedReplica replica, Block block)
     {
         var (commands, bytes) = (0, 0);
-        foreach (var segment in block.Segments)
+        foreach (var batch in block.Batches)
         {
-            commands += segment.Count;
-            bytes += segment.Encoded.Length;
-            if (segment.ValidUntil < block.Height)
-                throw new InvariantBrokenException("OnlyWhatWasGiven", $"{replica.Id} proposes {block} with {segment}, which has expired");
+            commands += batch.Count;
+            bytes += batch.Encoded.Length;
+            if (batch.ValidUntil < block.Height)
+                throw new InvariantBrokenException("OnlyWhatWasGiven", $"{replica.Id} proposes {block} with {batch}, which has expired");
         }
 
         var limits = replica.Epoch.Limits;
@@ -371,17 +371,17 @@ internal sealed class Invariants
             return;
         }
 
-        foreach (var segment in block.Segments)
+        foreach (var batch in block.Batches)
         {
-            if (_given.TryGetValue(segment.Client, out var given)
-                && !(given.TryGetValue(segment.Key, out var body) && body == segment.BodyDigest))
+            if (_given.TryGetValue(batch.Client, out var given)
+                && !(given.TryGetValue(batch.Key, out var body) && body == batch.BodyDigest))
                 throw new InvariantBrokenException(
-                    "OnlyWhatWasGiven", $"{replica.Id} commits {segment} in {block}, which its client did not submit");
-            if (segment.ValidUntil < block.Height)
+                    "OnlyWhatWasGiven", $"{replica.Id} commits {batch} in {block}, which its client did not submit");
+            if (batch.ValidUntil < block.Height)
                 throw new InvariantBrokenException(
-                    "OnlyWhatWasGiven", $"{replica.Id} commits {segment} in {block}, above the last height that its client allows");
-            for (var i = 0; i < segment.Count; i++)
-                _ordered.Add((segment.Client, segment.FirstSequence + i));
+                    "OnlyWhatWasGiven", $"{replica.Id} commits {batch} in {block}, above the last height that its client allows");
+            for (var i = 0; i < batch.Count; i++)
+                _ordered.Add((batch.Client, batch.FirstSequence + i));
         }
 
         _distinct.Add(_ordered.Count);
@@ -402,7 +402,7 @@ internal sealed class Invariants
         _time = block.Time;
     }
 
-    private void CheckExecuted(SimulatedReplica replica, Block block, IReadOnlyList<SegmentResults> results)
+    private void CheckExecuted(SimulatedReplica replica, Block block, IReadOnlyList<BatchResults> results)
     {
         if (replica.Behaviour is null)
             CheckExecuted(replica);

@@ -5,7 +5,7 @@ namespace HotStuff.Simulation;
 /// <summary>A simulated client session with <see cref="ModelScheme"/> signatures.</summary>
 internal sealed class ModelClientSigner : IClientSigner
 {
-    private readonly byte[] _key = new byte[SegmentProof.KeySize];
+    private readonly byte[] _key = new byte[BatchProof.KeySize];
 
     /// <summary>Creates a session with <paramref name="number"/> as its key. The birth height defaults to 0.</summary>
     public ModelClientSigner(ChainId chain, long number, Height? birth = null)
@@ -22,7 +22,7 @@ internal sealed class ModelClientSigner : IClientSigner
 
     internal static byte[] SignatureOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> statement)
     {
-        var signature = new byte[SegmentProof.SignatureSize];
+        var signature = new byte[BatchProof.SignatureSize];
         BinaryPrimitives.WriteUInt64LittleEndian(signature, ModelScheme.Mix(ModelScheme.Mix(0, key), statement));
         return signature;
     }

@@ -3,36 +3,38 @@ using System.Collections.Immutable;
 namespace HotStuff.Simulation;
 
 /// <summary>
-/// Simulated changes of the committee's epoch. A configuration holds the protocol variant, members, an optional limit of commands per
+/// Simulated changes of the committee's epoch. A configuration holds the protocol variant, validators, an optional limit of commands per
 /// block, and approvals as <see cref="ModelScheme"/> certificates.
 /// </summary>
 internal sealed class ModelEpochs(Committee committee) : IEpochChanges
 {
     private const int Head = 8 + 1 + 1;
 
-    // Flag in the variant byte: a command limit follows the members.
+    // Flag in the variant byte: a command limit follows the validators.
     private const byte WithLimit = 0x80;
 
     private static readonly ImmutableArray<string> Protocols = [.. ProtocolRules.Names];
 
     /// <summary>
-    /// Creates a fully approved change from <paramref name="committee"/> to <paramref name="members"/>, which must be in ascending order.
+    /// Creates a fully approved change from <paramref name="committee"/> to <paramref name="validators"/>, which must be in ascending
+    /// order.
     /// </summary>
-    public static CommandSegment Create(Committee committee, ImmutableArray<ReplicaId> members, string protocol, Salvage? salvage = null) =>
-        Create(committee, members, protocol, blockCommands: null, salvage);
+    public static CommandBatch Create(
+        Committee committee, ImmutableArray<ReplicaId> validators, string protocol, Salvage? salvage = null) =>
+        Create(committee, validators, protocol, blockCommands: null, salvage);
 
     /// <summary>A null <paramref name="blockCommands"/> keeps the limit.</summary>
-    internal static CommandSegment Create(
-        Committee committee, ImmutableArray<ReplicaId> members, string protocol, int? blockCommands, Salvage? salvage = null)
+    internal static CommandBatch Create(
+        Committee committee, ImmutableArray<ReplicaId> validators, string protocol, int? blockCommands, Salvage? salvage = null)
     {
-        var next = new Committee(committee.Chain, committee.Epoch.Next, members) { Resilience = ProtocolRules.ResilienceOf(protocol) };
-        var buffer = new byte[Head + (4 * members.Length) + (blockCommands is null ? 0 : 4)];
+        var next = new Committee(committee.Chain, committee.Epoch.Next, validators) { Resilience = ProtocolRules.ResilienceOf(protocol) };
+        var buffer = new byte[Head + (4 * validators.Length) + (blockCommands is null ? 0 : 4)];
         var writer = new CanonicalWriter(buffer);
         writer.Int64(next.Epoch.Number);
         writer.Byte((byte)(Protocols.IndexOf(protocol) | (blockCommands is null ? 0 : WithLimit)));
-        writer.Byte((byte)members.Length);
-        foreach (var member in members)
-            writer.Int32(member.Index);
+        writer.Byte((byte)validators.Length);
+        foreach (var validator in validators)
+            writer.Int32(validator.Index);
         if (blockCommands is { } max)
             writer.Int32(max);
         return EpochChange.Create(
@@ -40,18 +42,18 @@ internal sealed class ModelEpochs(Committee committee) : IEpochChanges
     }
 
     /// <summary>Decodes a change; null if invalid.</summary>
-    public static (Committee Next, string Protocol)? TryRead(Committee committee, CommandSegment change)
+    public static (Committee Next, string Protocol)? TryRead(Committee committee, CommandBatch change)
     {
         var reader = new CanonicalReader(EpochChange.ConfigurationOf(change).Span);
         var epoch = new Epoch(reader.Int64());
         var (protocol, count) = (reader.Byte() & ~WithLimit, reader.Byte());
-        var members = ImmutableArray.CreateBuilder<ReplicaId>();
+        var validators = ImmutableArray.CreateBuilder<ReplicaId>();
         for (var i = 0; i < count; i++)
-            members.Add(new ReplicaId(reader.Int32()));
+            validators.Add(new ReplicaId(reader.Int32()));
         return reader.Failed || count == 0 || protocol >= Protocols.Length || epoch != committee.Epoch.Next
             ? null
             : (
-                new Committee(committee.Chain, epoch, members.ToImmutable())
+                new Committee(committee.Chain, epoch, validators.ToImmutable())
                 {
                     Resilience = ProtocolRules.ResilienceOf(Protocols[protocol]),
                 },
@@ -59,7 +61,7 @@ internal sealed class ModelEpochs(Committee committee) : IEpochChanges
     }
 
     /// <summary>Null if the limit is unchanged.</summary>
-    internal static int? BlockCommandsOf(CommandSegment change)
+    internal static int? BlockCommandsOf(CommandBatch change)
     {
         var reader = new CanonicalReader(EpochChange.ConfigurationOf(change).Span);
         reader.Int64();
@@ -68,7 +70,7 @@ internal sealed class ModelEpochs(Committee committee) : IEpochChanges
         return hasLimit ? reader.Int32() : null;
     }
 
-    public bool IsApproved(CommandSegment change)
+    public bool IsApproved(CommandBatch change)
     {
         if (TryRead(committee, change) is not { } read)
             return false;
@@ -86,7 +88,7 @@ internal sealed class ModelEpochs(Committee committee) : IEpochChanges
 
     private static byte[] Approve(Committee committee, byte[] content)
     {
-        var shares = committee.Members.Select(member => new SignatureShare(member, ModelScheme.Sign(member, content))).ToList();
+        var shares = committee.Validators.Select(id => new SignatureShare(id, ModelScheme.Sign(id, content))).ToList();
         return new ModelScheme(committee).Combine(content, shares) is CombineResult.Combined combined
             ? combined.Signature.Bytes.ToArray()
             : throw new InvalidOperationException("the simulated signatures of a whole committee make no certificate");

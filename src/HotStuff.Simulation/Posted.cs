@@ -27,12 +27,12 @@ internal sealed class Posted(object message, ReplicaId? sender = null)
     private void Verify(MessageVerifier verifier)
     {
         _verifier = verifier;
-        if (message is Effect.PassOn passed)
+        if (message is Effect.Forward passed)
         {
-            var reasons = passed.Segments.Select(segment => verifier.Verify(new Unverified<CommandSegment>(segment)).Reason);
+            var reasons = passed.Batches.Select(batch => verifier.Verify(new Unverified<CommandBatch>(batch)).Reason);
             var reason = reasons.FirstOrDefault(reason => reason is not null);
             _refusal = reason ?? default;
-            _event = reason is null ? new ReplicaEvent.CommandsArrived(passed.Segments, PassedOn: true) { ForwardedBy = sender } : null;
+            _event = reason is null ? new ReplicaEvent.CommandsArrived(passed.Batches, IsForwarded: true) { ForwardedBy = sender } : null;
         }
         else
         {

@@ -99,7 +99,7 @@ internal sealed record RecordedRun(int Replicas, long Steps, long Unknown, strin
                 throw new InvalidDataException($"nobody started in epoch {step.Epoch.Number}");
             if (!ModelEpoch.Has(started.Protocol))
                 throw new InvalidDataException($"the proofs do not cover {started.Protocol}");
-            var missing = started.Members.Where(member => !replicas.Exists(replica => replica.Replica == member)).ToHashSet();
+            var missing = started.Members.Where(validator => !replicas.Exists(replica => replica.Replica == validator)).ToHashSet();
             var max = (started.Members.Length - 1) / 3;
             if (missing.Count > max)
             {

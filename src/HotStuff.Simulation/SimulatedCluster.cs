@@ -7,7 +7,7 @@ namespace HotStuff.Simulation;
 /// <param name="From">The sender.</param>
 /// <param name="To">The receiver.</param>
 /// <param name="Message">
-/// A <see cref="ConsensusMessage"/>, <see cref="Effect.PassOn"/> or <see cref="Effect.FetchBlocks"/> (request or response).
+/// A <see cref="ConsensusMessage"/>, <see cref="Effect.Forward"/> or <see cref="Effect.FetchBlocks"/> (request or response).
 /// </param>
 /// <param name="FromNode">The sender's index in <see cref="SimulatedCluster.Replicas"/>.</param>
 /// <param name="ToNode">The receiver's index in <see cref="SimulatedCluster.Replicas"/>.</param>
@@ -62,7 +62,7 @@ internal sealed class SimulatedCluster
         Epochs = new SimulatedEpochs(first, leaders, name => rules ?? ProtocolRules.Create(name) ?? Rules, Keys);
         Checkpoints = new SimulatedCheckpoints(this);
         Inquires = twins is not { Count: > 0 };
-        _replicas = [.. Keys.Committee.Members.Concat(twins ?? []).Select((id, node) => new SimulatedReplica(this, id, node))];
+        _replicas = [.. Keys.Committee.Validators.Concat(twins ?? []).Select((id, node) => new SimulatedReplica(this, id, node))];
     }
 
     /// <summary>The first epoch's protocol variant.</summary>
@@ -124,7 +124,7 @@ internal sealed class SimulatedCluster
     public Action<SimulatedReplica, Effect> Doing { get; set; } = (_, _) => { };
 
     /// <summary>Called after each block executes.</summary>
-    public Action<SimulatedReplica, Block, IReadOnlyList<SegmentResults>> Executed { get; set; } = (_, _, _) => { };
+    public Action<SimulatedReplica, Block, IReadOnlyList<BatchResults>> Executed { get; set; } = (_, _, _) => { };
 
     /// <summary>Called after a crash, before any writes are lost.</summary>
     public Action<SimulatedReplica> Crashed { get; set; } = _ => { };
@@ -146,11 +146,11 @@ internal sealed class SimulatedCluster
     }
 
     /// <summary>Submits a batch as a gateway would, dropping it if verification fails.</summary>
-    public void Submit(ReplicaId gateway, CommandSegment segment)
+    public void Submit(ReplicaId gateway, CommandBatch batch)
     {
         var replica = Replicas[gateway.Index];
-        if (replica.Epoch.Verifier.Verify(new Unverified<CommandSegment>(segment)).Value is { } verified)
-            replica.Advance(new ReplicaEvent.CommandsArrived([verified.Value], PassedOn: false));
+        if (replica.Epoch.Verifier.Verify(new Unverified<CommandBatch>(batch)).Value is { } verified)
+            replica.Advance(new ReplicaEvent.CommandsArrived([verified.Value], IsForwarded: false));
     }
 
     /// <summary>Advances virtual time.</summary>
@@ -177,7 +177,7 @@ internal sealed class SimulatedCluster
     }
 
     /// <summary>
-    /// Sends a <see cref="ConsensusMessage"/> or <see cref="Effect.PassOn"/> in any replica's name, subject to <see cref="Deliver"/>.
+    /// Sends a <see cref="ConsensusMessage"/> or <see cref="Effect.Forward"/> in any replica's name, subject to <see cref="Deliver"/>.
     /// </summary>
     public void Send(ReplicaId from, ReplicaId to, object message) => Send(from.Index, to, new Posted(message, from));
 

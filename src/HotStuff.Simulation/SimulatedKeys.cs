@@ -19,7 +19,9 @@ internal sealed record SimulatedKeys(Committee Committee, IReadOnlyList<IReplica
     {
         var committee = new Committee(new ChainId(Digest.Of("simulated"u8)), Epoch.Genesis, size) { Resilience = resilience };
         return new SimulatedKeys(
-            committee, [.. committee.Members.Select(id => new ModelSigner(id))], () => VerifierOf(committee, opening: null, signedCommands))
+            committee,
+            [.. committee.Validators.Select(id => new ModelSigner(id))],
+            () => VerifierOf(committee, opening: null, signedCommands))
         {
             Verifiers = (next, opening) => VerifierOf(next, opening, signedCommands),
         };

@@ -28,8 +28,8 @@ internal sealed partial class SimulatedReplica
             case Effect.Echo echo:
                 _echoes.Enqueue(echo.Message);
                 break;
-            case Effect.PassOn passOn:
-                _cluster.Send(Node, passOn.To, new Posted(passOn, Id));
+            case Effect.Forward forward:
+                _cluster.Send(Node, forward.To, new Posted(forward, Id));
                 break;
             case Effect.CombineVotes or Effect.CombineComplaints or Effect.CombineEnds:
                 Soon(Epoch.Verifier.Combine(effect));
@@ -81,7 +81,7 @@ internal sealed partial class SimulatedReplica
     {
         var posted = new Posted(broadcast.Message);
         // The replica's own id is among the recipients, so that the message reaches its twin.
-        foreach (var peer in Epoch.Committee.Members)
+        foreach (var peer in Epoch.Committee.Validators)
         {
             if (!broadcast.Except.Contains(peer))
                 _cluster.Send(Node, peer, posted);

@@ -18,7 +18,7 @@ internal sealed partial class SimulatedReplica
     private readonly SimulatedCluster _cluster;
     private readonly Dictionary<Refusal, int> _refusals = [];
     private readonly long[] _timers = new long[Enum.GetValues<TimerKind>().Length];
-    private readonly List<SegmentResults> _replies = [];
+    private readonly List<BatchResults> _replies = [];
     private readonly Queue<ConsensusMessage> _echoes = [];
     private Succession _succession;
     private ReplicaDriver? _driver;
@@ -113,7 +113,7 @@ internal sealed partial class SimulatedReplica
     public IReadOnlyList<Block> Committed => Disk.Committed;
 
     /// <summary>Command results since the last start.</summary>
-    public IReadOnlyList<SegmentResults> Replies => _replies;
+    public IReadOnlyList<BatchResults> Replies => _replies;
 
     /// <summary>Counts of rejected inputs by reason, across restarts.</summary>
     public IReadOnlyDictionary<Refusal, int> Refusals => _refusals;
@@ -134,8 +134,8 @@ internal sealed partial class SimulatedReplica
         {
             if (peer.Id == Id || !peer.IsUp || !_cluster.Connects(Node, peer.Node))
                 continue;
-            Advance(new ReplicaEvent.PeerProven(peer.Id));
-            peer.Advance(new ReplicaEvent.PeerProven(Id));
+            Advance(new ReplicaEvent.PeerAuthenticated(peer.Id));
+            peer.Advance(new ReplicaEvent.PeerAuthenticated(Id));
         }
     }
 
@@ -223,7 +223,7 @@ internal sealed partial class SimulatedReplica
         Array.Clear(_timers);
         var firstInputs = _driver!.BeginEpoch(Recover(stoppedCleanly: begin.KnowsItsPast), begin, Now);
         // Send the handover to the validators that have just joined, since they may not learn of the epoch otherwise.
-        foreach (var joined in Epoch.Committee.Members.Where(member => member != Id && !before.Contains(member)))
+        foreach (var joined in Epoch.Committee.Validators.Where(validator => validator != Id && !before.Contains(validator)))
             _cluster.Send(Node, joined, new Posted(new EpochEnd(Id, begin.Handover)));
         foreach (var input in firstInputs)
             Advance(input);
@@ -255,7 +255,7 @@ internal sealed partial class SimulatedReplica
         if (posted.Message is DisseminationMessage dissemination)
         {
             if (dissemination is not LaneBatch batch
-                || Epoch.Verifier.Verify(new Unverified<CommandSegment>(batch.Segment)).Value is not null)
+                || Epoch.Verifier.Verify(new Unverified<CommandBatch>(batch.Batch)).Value is not null)
                 Advance(new ReplicaEvent.DisseminationReceived(sender, dissemination));
             return;
         }
@@ -267,8 +267,8 @@ internal sealed partial class SimulatedReplica
             return;
         }
 
-        if (posted.Message is Effect.PassOn passedOn)
-            Answer(sender, _succession.AnswerTo(passedOn.Segments));
+        if (posted.Message is Effect.Forward isForwarded)
+            Answer(sender, _succession.AnswerTo(isForwarded.Batches));
 
         if (posted.Open(Epoch.Verifier, out var refusal) is { } happened)
             Enqueue(happened);

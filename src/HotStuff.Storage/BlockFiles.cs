@@ -66,14 +66,14 @@ internal sealed class BlockFiles : IDisposable
     }
 
     /// <summary>Writes and fsyncs a block, and returns its location. So a location never reaches the disk before its block.</summary>
-    public byte[] Write(WriteBatch batch, Block block)
+    public byte[] Write(WriteBatch writes, Block block)
     {
         var padding = Padding.AsMemory(0, -block.Size & (Page - 1));
         try
         {
             if (_file is null || _end >= FileBytes)
                 BeginFile();
-            RandomAccess.Write(_file!, [block.Head, .. block.Segments.Select(segment => segment.Encoded), padding], _end);
+            RandomAccess.Write(_file!, [block.Head, .. block.Batches.Select(batch => batch.Encoded), padding], _end);
             DurableFile.FlushData(_file!);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -82,7 +82,7 @@ internal sealed class BlockFiles : IDisposable
         }
 
         _used[_number] = block.Height > _used[_number] ? block.Height : _used[_number];
-        batch.Put(KeyOf(_number), RocksKeys.Of(_used[_number]), _database.Record);
+        writes.Put(KeyOf(_number), RocksKeys.Of(_used[_number]), _database.Record);
         var place = new byte[PlaceBytes];
         var writer = new CanonicalWriter(place);
         writer.Byte(0);

@@ -40,8 +40,8 @@ internal static class SafetyStepText
 
     private static bool IsComplete(SafetyStep step) => step switch
     {
-        SafetyStep.Started { Members: var members } => members is { IsDefaultOrEmpty: false, Length: <= Committee.MaxSize }
-            && members.Distinct().Count() == members.Length,
+        SafetyStep.Started { Members: var validators } => validators is { IsDefaultOrEmpty: false, Length: <= Committee.MaxSize }
+            && validators.Distinct().Count() == validators.Length,
         SafetyStep.Committed committed => !committed.Blocks.IsDefaultOrEmpty,
         _ => true,
     };

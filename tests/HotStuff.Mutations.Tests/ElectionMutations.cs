@@ -14,7 +14,7 @@ public sealed class ElectionMutations(ITestOutputHelper output) : MutationTests(
     internal static readonly Mutant[] Mutants =
     [
         new(
-            "a leader that is replaced is not suspended",
+            "a leader that is replaced is not excluded",
             Shuffled,
             "else if (view > next || proposer != LeaderAfter(parent))",
             "else if (view > next)",

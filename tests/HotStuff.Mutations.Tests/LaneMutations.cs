@@ -26,12 +26,12 @@ public sealed class LaneMutations(ITestOutputHelper output) : MutationTests(outp
             [
                 .. RestartedWaitBlocksQueue,
                 new(Router, "long.MaxValue, since", "long.MaxValue, context.Now"),
-                new("src/HotStuff.Consensus/Dissemination/LaneSender.cs", "if (lanes.Find(next.Segment).Any())", "if (next.Serial < 0)"),
-                new("src/HotStuff.Consensus/Commands/CommandPool.cs", "!arrived.PassedOn && !mempool.IsOwn(segment.Key)", "!arrived.PassedOn"),
+                new("src/HotStuff.Consensus/Dissemination/LaneSender.cs", "if (lanes.Find(next.Batch).Any())", "if (next.Serial < 0)"),
+                new("src/HotStuff.Consensus/Commands/CommandPool.cs", "!arrived.IsForwarded && !mempool.IsOwn(batch.Key)", "!arrived.IsForwarded"),
                 new(
                     Disseminator,
-                    "_lanes.Find(waiting.Segment).ToList()",
-                    "_lanes.Find(waiting.Segment).Where(entry => entry.ValidUntil == waiting.Segment.ValidUntil).ToList()"),
+                    "_lanes.Find(waiting.Batch).ToList()",
+                    "_lanes.Find(waiting.Batch).Where(entry => entry.ValidUntil == waiting.Batch.ValidUntil).ToList()"),
             ],
             ["worlds of clients that sign again"],
             ["EventualCommit"]) { FirstSeed = 25 },

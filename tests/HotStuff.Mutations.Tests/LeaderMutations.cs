@@ -35,14 +35,14 @@ public sealed class LeaderMutations(ITestOutputHelper output) : MutationTests(ou
         new(
             "idle leaders keep proposing",
             "src/HotStuff.Consensus/Proposing/Proposer.cs",
-            "if (segments.IsEmpty && !recovery.IsUpToFloor(parent.Justify) && wait.StayIdleOrAnnounce(justify, parent))",
+            "if (batches.IsEmpty && !recovery.IsUpToFloor(parent.Justify) && wait.StayIdleOrAnnounce(justify, parent))",
             "if (false)",
             ["unfit command"],
             ["Rest"]),
         new(
             "commands that fit in no block are queued",
             "src/HotStuff.Consensus/Commands/CommandPool.cs",
-            "!FitsBlock(segment) ||",
+            "!FitsBlock(batch) ||",
             "",
             ["unfit command"],
             ["BoundedState"]),
@@ -68,9 +68,9 @@ public sealed class LeaderMutations(ITestOutputHelper output) : MutationTests(ou
             ["turmoil chained mixed"],
             ["ProposalsMonotone"]),
         new(
-            "suspensions are not verified",
+            "exclusions are not verified",
             BlockAdmission,
-            "if (!HasRightSuspensions(block, parent))",
+            "if (!HasRightExclusions(block, parent))",
             "if (false)",
             ["everybody excluded"],
             ["NeverThrows"]),

@@ -191,7 +191,7 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
             ["one dead of four"],
             ["EventualCommit"]),
         new(
-            "any number of leaders is suspended",
+            "any number of leaders is excluded",
             "src/HotStuff.Consensus/Pacemaking/Reputation.cs",
             ".Take(committee.MaxFaulty).OrderBy",
             ".OrderBy",

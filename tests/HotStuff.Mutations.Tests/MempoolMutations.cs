@@ -29,7 +29,7 @@ public sealed class MempoolMutations(ITestOutputHelper output) : MutationTests(o
         new(
             "the mempool is unbounded",
             Mempool,
-            "if (!queue.HasCapacityFor(segment) || (queue == _own && !queue.IsWithinShare(segment)))",
+            "if (!queue.HasCapacityFor(batch) || (queue == _own && !queue.IsWithinShare(batch)))",
             "if (false)",
             ["flood"],
             ["BoundedState"]),
@@ -57,8 +57,8 @@ public sealed class MempoolMutations(ITestOutputHelper output) : MutationTests(o
         new(
             "a command is queued only for its first origin",
             Mempool,
-            "if (batch?.CopyIn(queue) is not null)",
-            "if (batch is not null)",
+            "if (pending?.CopyIn(queue) is not null)",
+            "if (pending is not null)",
             ["captured command"],
             ["FairShare"]),
         new(
@@ -79,7 +79,7 @@ public sealed class MempoolMutations(ITestOutputHelper output) : MutationTests(o
             "a copy expires only with the first one under its key",
             Mempool,
             "queue.Add(copy); _byExpiry.Add(copy);",
-            "queue.Add(copy); if (batch.Copies.Count == 1) _byExpiry.Add(copy);",
+            "queue.Add(copy); if (pending.Copies.Count == 1) _byExpiry.Add(copy);",
             ["worlds of conflicting batches"],
             ["OnlyWhatWasGiven"]) { FirstSeed = 38 },
         new(

@@ -97,8 +97,8 @@ public sealed class RedundantRuleTests
             "a repeated batch is not recognized as a whole",
             new Change(
                 "src/HotStuff.StateMachine/Execution/ClientTable.cs",
-                "if (FindSame(session, segment) is { } same)",
-                "if (FindSame(session, segment) is { Count: 0 } same)"),
+                "if (FindSame(session, batch) is { } same)",
+                "if (FindSame(session, batch) is { Count: 0 } same)"),
             ["repeated command", "worlds chained"],
             "Each of its commands is recognized. As a whole it is answered without copying."),
         new(

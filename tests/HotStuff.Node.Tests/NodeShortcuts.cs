@@ -1,6 +1,6 @@
 using Akka.Actor;
 using HotStuff.Cluster;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Web;
 

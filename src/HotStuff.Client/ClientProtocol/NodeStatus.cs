@@ -80,7 +80,7 @@ public sealed record NodeStatus
     public Height? DivergedAt { get; init; }
 
     /// <summary>The validators that the replica finds slow as leaders. It may name itself.</summary>
-    internal ImmutableArray<ReplicaId> SlowMembers { get; init; } = [];
+    internal ImmutableArray<ReplicaId> SlowValidators { get; init; } = [];
 
     /// <summary>What the replica's clock showed when it answered.</summary>
     internal DateTimeOffset? Clock { get; init; }

@@ -12,7 +12,7 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
     private EpochConfiguration Current => status.Configuration;
 
     private IEnumerable<(ReplicaId Replica, NodeStatus? Report)> Reports =>
-        Current.Committee.Members.Select((member, i) => (member, status.Replicas.ElementAtOrDefault(i)));
+        Current.Committee.Validators.Select((member, i) => (member, status.Replicas.ElementAtOrDefault(i)));
 
     /// <summary>The validators that stay, and those that leave or join without the rules that they must vote for or run.</summary>
     private IEnumerable<(ReplicaId Replica, NodeStatus? Report)> Checked => Reports

@@ -207,7 +207,7 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
             status,
             $"epoch {Epoch.Number} has begun with a different change, so this one was not applied: draft it again");
 
-    private bool IsDropped(ChainStatus status) => status.Configuration.Committee.Members.Zip(status.Replicas)
+    private bool IsDropped(ChainStatus status) => status.Configuration.Committee.Validators.Zip(status.Replicas)
         .Count(one => one.Second?.DroppedDraft == next.Digest && _accepted.Contains(one.First)) >= status.Configuration.Committee.OneHonest;
 
     private static List<ReplicaId> UnreachableOf(IEnumerable<ProposalAnswer> answers) =>

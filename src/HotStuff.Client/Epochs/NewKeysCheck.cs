@@ -25,7 +25,7 @@ internal static class NewKeysCheck
             return null;
         var committee = next.Configuration.Committee;
         var away = answers.Where(answer => !answer.IsReached).Select(answer => answer.Replica);
-        var left = committee.Members.Except([.. lacking, .. away]).Count();
+        var left = committee.Validators.Except([.. lacking, .. away]).Count();
         return Objection.OfNewKeys(lacking[0]).Text + string.Concat(lacking.Skip(1).Select(other => $"; nor can {other}"))
             + "; such a replica would stop, "
             + (left >= committee.Quorum

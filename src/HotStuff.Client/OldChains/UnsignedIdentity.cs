@@ -8,18 +8,18 @@ internal sealed class UnsignedIdentity(ClientOptions options, ChainHeights heigh
 {
     public override ClientId Client { get; } = options.ClientId ?? new ClientId(options.Runtime.RandomNumber());
 
-    public override int SegmentOverhead => CommandSegment.HeaderSize;
+    public override int BatchOverhead => CommandBatch.HeaderSize;
 
     // The Hello has opened it.
     public override bool TryOpen(ReplicaId replica, Welcome welcome, FrameSender sender) => true;
 
-    public override PendingSegment Seal(Memory<byte> encoded, long firstSequence, int count, bool wantsReceipts, long now)
+    public override OutstandingBatch Seal(Memory<byte> encoded, long firstSequence, int count, bool wantsReceipts, long now)
     {
-        CommandSegment.WriteHeader(encoded.Span, Client, firstSequence, count, encoded.Length - CommandSegment.HeaderSize);
-        return new PendingSegment(firstSequence, count, Message(encoded), now);
+        CommandBatch.WriteHeader(encoded.Span, Client, firstSequence, count, encoded.Length - CommandBatch.HeaderSize);
+        return new OutstandingBatch(firstSequence, count, Message(encoded), now);
     }
 
-    public override void Refresh(PendingSegment segment, Height stated = default)
+    public override void Refresh(OutstandingBatch batch, Height stated = default)
     {
         // Unsigned batches never expire.
     }

@@ -35,19 +35,19 @@ internal sealed class UnsignedSessions : SignedSessions
         // Replicas open an unknown session again.
     }
 
-    public override void OnGap(SessionLifecycle session, PendingSegment rejected, Deliveries deliveries) =>
+    public override void OnGap(SessionLifecycle session, OutstandingBatch rejected, Deliveries deliveries) =>
         session.Close(Failures.Gap(rejected.FirstSequence, rejected.Count));
 
     public override bool Survives(ClientFailure failure) =>
         base.Survives(failure) && failure is not (ClientFailure.SessionExpired or ClientFailure.Rejected);
 
-    public override bool IsAbout(Rejected rejection, PendingSegment sent) => true;
+    public override bool IsAbout(Rejected rejection, OutstandingBatch sent) => true;
 
-    public override SegmentResults? ReadResults(ClientId client, SegmentResult result) => WireValues.Results(client, result);
+    public override BatchResults? ReadResults(ClientId client, BatchResult result) => WireValues.Results(client, result);
 
     public override (byte[] Statement, Digest[] Digests) StatementOf(
-        Committee committee, ReplicaId replica, ClientId client, SegmentResults[] batch, ReceiptTree? tree) =>
-        (SignedBytes.Reply(committee.Chain, replica, client, SegmentResults.DigestOf(batch)), []);
+        Committee committee, ReplicaId replica, ClientId client, BatchResults[] batch, ReceiptTree? tree) =>
+        (SignedBytes.Reply(committee.Chain, replica, client, BatchResults.DigestOf(batch)), []);
 
     public override Height QueryHeight(Height wanted) => Height.Genesis;
 

@@ -119,7 +119,7 @@ internal sealed record ReceiptContent(
 
 /// <summary>
 /// A replica's identity signature over all results of one reply. To let a third party check it for one result, the digests of the results
-/// before and after that one are included (<see cref="SegmentResults.ReceiptsOf"/>).
+/// before and after that one are included (<see cref="BatchResults.ReceiptsOf"/>).
 /// </summary>
 internal sealed record ReceiptSignature(
     ReplicaId Replica, ImmutableArray<Digest> Before, ImmutableArray<Digest> After, Signature Signature)

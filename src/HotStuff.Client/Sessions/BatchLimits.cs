@@ -25,8 +25,8 @@ internal sealed class BatchLimits(ClientOptions options, EpochLinks first)
         _maxCommandBytes = limits.MaxCommandBytes;
         var maxCommands = Math.Min(options.MaxBatchCommands, limits.MaxBlockCommands);
         var maxBytes = Math.Min(options.MaxBatchBytes, limits.MaxBlockBytes);
-        MaxBatchCommands = Agreed(welcomes.Select(stated => stated.MaxSegmentCommands), maxCommands, maxFaulty);
-        MaxBatchBytes = Agreed(welcomes.Select(stated => stated.MaxSegmentBytes), maxBytes, maxFaulty);
+        MaxBatchCommands = Agreed(welcomes.Select(stated => stated.MaxBatchCommands), maxCommands, maxFaulty);
+        MaxBatchBytes = Agreed(welcomes.Select(stated => stated.MaxBatchBytes), maxBytes, maxFaulty);
     }
 
     private static int Agreed(IEnumerable<uint> stated, int wanted, int maxFaulty)

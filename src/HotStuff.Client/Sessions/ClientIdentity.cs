@@ -25,7 +25,7 @@ internal class ClientIdentity(ClientOptions options, ChainHeights heights) : IDi
     /// <summary>The session id, which is fixed at its first use.</summary>
     public virtual ClientId Client => Signer.Client;
 
-    public virtual int SegmentOverhead => CommandSegment.HeaderSize + SegmentProof.Size;
+    public virtual int BatchOverhead => CommandBatch.HeaderSize + BatchProof.Size;
 
     private ClientSigner Signer => _key.Value;
 
@@ -36,27 +36,27 @@ internal class ClientIdentity(ClientOptions options, ChainHeights heights) : IDi
         Signer.HistoryId == WireValues.History(welcome.HistoryId)
         && sender.TrySend(FrameType.OpenSession, HandshakeMessages.OpenSession(Chain, replica, Signer, welcome.Nonce));
 
-    /// <summary>Completes a batch with its commands at offset <see cref="SegmentOverhead"/>.</summary>
-    public virtual PendingSegment Seal(Memory<byte> encoded, long firstSequence, int count, bool wantsReceipts, long now)
+    /// <summary>Completes a batch with its commands at offset <see cref="BatchOverhead"/>.</summary>
+    public virtual OutstandingBatch Seal(Memory<byte> encoded, long firstSequence, int count, bool wantsReceipts, long now)
     {
         var validUntil = ReceiptMark.ValidUntil(heights.Known.Number + Lifetime, wantsReceipts);
-        var commands = CommandSegment.Sign(encoded.Span, Chain, Signer, firstSequence, count, validUntil);
-        return new PendingSegment(firstSequence, count, Message(encoded), now) { Commands = commands, ValidUntil = validUntil };
+        var commands = CommandBatch.Sign(encoded.Span, Chain, Signer, firstSequence, count, validUntil);
+        return new OutstandingBatch(firstSequence, count, Message(encoded), now) { Commands = commands, ValidUntil = validUntil };
     }
 
     /// <summary>Signs a batch again as its expiry nears.</summary>
     /// <remarks>A false <paramref name="stated"/> height is harmless: commands that stay valid too long still execute only once.</remarks>
-    public virtual void Refresh(PendingSegment segment, Height stated = default)
+    public virtual void Refresh(OutstandingBatch batch, Height stated = default)
     {
         var height = Math.Max(heights.Known.Number, Math.Min(stated.Number, long.MaxValue / 4));
-        if (segment.ValidUntil.Number - height > Lifetime / 2)
+        if (batch.ValidUntil.Number - height > Lifetime / 2)
             return;
 
         // Copy, because the earlier message may still be queued.
-        var encoded = segment.Message.Segment.ToByteArray();
-        segment.ValidUntil = ReceiptMark.ValidUntil(height + Lifetime, ReceiptMark.IsIn(segment.ValidUntil));
-        CommandSegment.Sign(encoded, Chain, Signer, segment.FirstSequence, segment.Count, segment.ValidUntil);
-        segment.Message = Message(encoded);
+        var encoded = batch.Message.Batch.ToByteArray();
+        batch.ValidUntil = ReceiptMark.ValidUntil(height + Lifetime, ReceiptMark.IsIn(batch.ValidUntil));
+        CommandBatch.Sign(encoded, Chain, Signer, batch.FirstSequence, batch.Count, batch.ValidUntil);
+        batch.Message = Message(encoded);
     }
 
     public void Dispose()
@@ -65,11 +65,11 @@ internal class ClientIdentity(ClientOptions options, ChainHeights heights) : IDi
             Signer.Dispose();
     }
 
-    protected static Submit Message(ReadOnlyMemory<byte> encoded) => new() { Segment = UnsafeByteOperations.UnsafeWrap(encoded) };
+    protected static Submit Message(ReadOnlyMemory<byte> encoded) => new() { Batch = UnsafeByteOperations.UnsafeWrap(encoded) };
 }
 
-/// <summary>Collects commands with consecutive sequence numbers into one encoded <see cref="CommandSegment"/>.</summary>
-internal sealed class SegmentBuilder(ClientIdentity identity)
+/// <summary>Collects commands with consecutive sequence numbers into one encoded <see cref="CommandBatch"/>.</summary>
+internal sealed class BatchBuilder(ClientIdentity identity)
 {
     private const int InitialBytes = 4096;
 
@@ -83,7 +83,7 @@ internal sealed class SegmentBuilder(ClientIdentity identity)
     public int Size => Count == 0 ? 0 : _length;
 
     public int SizeWith(ReadOnlyMemory<byte> command) =>
-        (Count == 0 ? identity.SegmentOverhead : _length) + Varint.SizeOf(command.Length) + command.Length;
+        (Count == 0 ? identity.BatchOverhead : _length) + Varint.SizeOf(command.Length) + command.Length;
 
     public void Add(long sequence, ReadOnlyMemory<byte> command, bool wantsReceipt)
     {
@@ -91,7 +91,7 @@ internal sealed class SegmentBuilder(ClientIdentity identity)
         if (Count == 0)
         {
             _firstSequence = sequence;
-            _length = identity.SegmentOverhead;
+            _length = identity.BatchOverhead;
         }
 
         if (_buffer.Length < size)
@@ -103,14 +103,14 @@ internal sealed class SegmentBuilder(ClientIdentity identity)
         Count++;
     }
 
-    public PendingSegment Take(long now)
+    public OutstandingBatch Take(long now)
     {
-        var segment = identity.Seal(_buffer.AsMemory(0, _length), _firstSequence, Count, _wantsReceipts, now);
+        var batch = identity.Seal(_buffer.AsMemory(0, _length), _firstSequence, Count, _wantsReceipts, now);
 
         // The next batch will probably have a similar size.
         _buffer = new byte[Math.Max(InitialBytes, _length)];
         _wantsReceipts = false;
         Count = 0;
-        return segment;
+        return batch;
     }
 }

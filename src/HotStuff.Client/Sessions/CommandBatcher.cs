@@ -6,13 +6,13 @@ namespace HotStuff.Client.Sessions;
 /// <summary>Numbers the commands of the current session, packs them into signed batches, and passes those to the sender.</summary>
 /// <remarks>Callers hold <paramref name="gate"/>, the lock of <see cref="CommandPipeline"/>, except to read the identity.</remarks>
 internal sealed class CommandBatcher(
-    ClientOptions options, Lock gate, LinkPool links, BatchLimits limits, CommandWindow window, SegmentSender sender) : IThreadPoolWorkItem
+    ClientOptions options, Lock gate, LinkPool links, BatchLimits limits, CommandWindow window, BatchSender sender) : IThreadPoolWorkItem
 {
     private readonly TimeProvider _time = options.TimeProvider;
     private readonly TraceSender _traces = new(links, options.TimeProvider);
     private readonly LingerPolicy _policy = new(options.TimeProvider);
     private volatile ClientIdentity? _identity;
-    private SegmentBuilder? _builder;
+    private BatchBuilder? _builder;
     private ITimer? _linger;
     private bool _isOpen;
     private bool _isFlushScheduled;
@@ -28,7 +28,7 @@ internal sealed class CommandBatcher(
     public void SwitchTo(ClientIdentity identity)
     {
         _identity = identity;
-        _builder = new SegmentBuilder(identity);
+        _builder = new BatchBuilder(identity);
         _isOpen = false;
         sender.Identity = identity;
     }
@@ -103,8 +103,8 @@ internal sealed class CommandBatcher(
     {
         if (_builder is { Count: > 0 })
             SealBatch();
-        foreach (var segment in sender.TakeAll())
-            window.Fail(segment, failure, isFinal: true, deliveries);
+        foreach (var batch in sender.TakeAll())
+            window.Fail(batch, failure, isFinal: true, deliveries);
     }
 
     /// <summary>Runs the scheduled flush.</summary>
@@ -129,9 +129,9 @@ internal sealed class CommandBatcher(
     private void SealBatch()
     {
         _traces.Flush();
-        var segment = _builder!.Take(_time.GetTimestamp());
-        window.Attach(segment);
-        sender.Add(segment);
+        var batch = _builder!.Take(_time.GetTimestamp());
+        window.Attach(batch);
+        sender.Add(batch);
         _policy.NoteSent();
         if (_isLingering)
             _linger!.Change(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);

@@ -10,7 +10,7 @@ namespace HotStuff.Client.Sessions;
 /// <list type="number">
 /// <item><see cref="AdmissionQueue"/> holds the command until it may be sent.</item>
 /// <item><see cref="CommandBatcher"/> numbers it and adds it to a signed batch.</item>
-/// <item><see cref="SegmentSender"/> sends the batch and schedules its retries.</item>
+/// <item><see cref="BatchSender"/> sends the batch and schedules its retries.</item>
 /// <item><see cref="ReplyVerifier"/> checks the signature of each reply.</item>
 /// <item><see cref="CommandWindow"/> counts the replies, and decides the outcome once f+1 agree.</item>
 /// </list>
@@ -27,7 +27,7 @@ internal sealed class CommandPipeline : IDisposable
     private readonly BatchLimits _limits;
     private readonly AdmissionQueue _admission;
     private readonly CommandBatcher _batcher;
-    private readonly SegmentSender _sender;
+    private readonly BatchSender _sender;
     private readonly ReplyVerifier _verifier;
     private readonly CommandWindow _window;
     private readonly SessionLifecycle _sessions;
@@ -43,7 +43,7 @@ internal sealed class CommandPipeline : IDisposable
         _heights = heights;
         _links = links;
         _limits = new BatchLimits(options, links.Current);
-        _sender = new SegmentSender(options, links, ticks);
+        _sender = new BatchSender(options, links, ticks);
         _window = new CommandWindow(options.MaxOutstanding, Committee.OneHonest)
         {
             MaxSpan = links.Current.Configuration.Limits.ClientWindow,
@@ -219,32 +219,32 @@ internal sealed class CommandPipeline : IDisposable
 
     public void Rejected(ReplicaLink link, Rejected rejected)
     {
-        if (rejected.FirstSequence > CommandSegment.MaxSequence || rejected.Count > int.MaxValue)
+        if (rejected.FirstSequence > CommandBatch.MaxSequence || rejected.Count > int.MaxValue)
             return;
 
         var deliveries = link.Deliveries;
         lock (_lock)
         {
             _rejections++;
-            if (_window.Find((long)rejected.FirstSequence, (int)rejected.Count) is not { } segment)
+            if (_window.Find((long)rejected.FirstSequence, (int)rejected.Count) is not { } batch)
                 return;
 
             if (rejected.IsPostponement())
             {
-                segment.WasOverloaded |= _sender.TryPostpone(segment, link, TimeSpan.FromMilliseconds(rejected.RetryAfterMs));
+                batch.WasOverloaded |= _sender.TryPostpone(batch, link, TimeSpan.FromMilliseconds(rejected.RetryAfterMs));
                 return;
             }
 
             var position = _links.Current.PositionOf(link);
-            if (position < 0 || !_options.Sessions.IsAbout(rejected, segment))
+            if (position < 0 || !_options.Sessions.IsAbout(rejected, batch))
                 return;
-            _sender.TryPostpone(segment, link, TimeSpan.Zero);
+            _sender.TryPostpone(batch, link, TimeSpan.Zero);
             if (rejected.Rights is not null)
-                CountLackOfRights(segment, position, rejected, deliveries);
+                CountLackOfRights(batch, position, rejected, deliveries);
             else if (rejected.Reason == ClientProtocol.Rejected.Types.Reason.Expired)
-                SignAgain(segment, position, WireValues.Height(rejected.Height));
+                SignAgain(batch, position, WireValues.Height(rejected.Height));
             else
-                CountRejection(segment, position, deliveries);
+                CountRejection(batch, position, deliveries);
         }
 
         deliveries.Flush(_delivering);
@@ -256,10 +256,10 @@ internal sealed class CommandPipeline : IDisposable
         var deliveries = new Deliveries();
         lock (_lock)
         {
-            foreach (var segment in _sender.TakeTimedOut())
+            foreach (var batch in _sender.TakeTimedOut())
             {
-                var failure = segment.WasOverloaded ? ClientFailure.Overloaded : ClientFailure.TimedOut;
-                _window.Fail(segment, failure, isFinal: false, deliveries);
+                var failure = batch.WasOverloaded ? ClientFailure.Overloaded : ClientFailure.TimedOut;
+                _window.Fail(batch, failure, isFinal: false, deliveries);
             }
 
             _admission.AbandonTimedOut(_sender.MaxLatency, deliveries);
@@ -487,7 +487,7 @@ internal sealed class CommandPipeline : IDisposable
         }
     }
 
-    private bool IsNeeded(SegmentResults[] batch)
+    private bool IsNeeded(BatchResults[] batch)
     {
         lock (_lock)
         {
@@ -501,7 +501,7 @@ internal sealed class CommandPipeline : IDisposable
         }
     }
 
-    private PendingSegment? FindSent(SegmentResults results)
+    private OutstandingBatch? FindSent(BatchResults results)
     {
         lock (_lock)
             return _window.Find(results.FirstSequence, results.Count);
@@ -518,22 +518,22 @@ internal sealed class CommandPipeline : IDisposable
         }
     }
 
-    private void SignAgain(PendingSegment segment, int position, Height height)
+    private void SignAgain(OutstandingBatch batch, int position, Height height)
     {
         _heights.Report(position, height);
-        _batcher.Identity!.Refresh(segment, height);
+        _batcher.Identity!.Refresh(batch, height);
     }
 
     /// <summary>Ignores lagging replicas, because one of them and f liars could otherwise deny a client that has the rights.</summary>
-    private void CountLackOfRights(PendingSegment segment, int position, Rejected rejected, Deliveries deliveries)
+    private void CountLackOfRights(OutstandingBatch batch, int position, Rejected rejected, Deliveries deliveries)
     {
         var height = WireValues.Height(rejected.Height);
-        if (WireValues.Epoch(rejected.Rights.Epoch) != _links.Current.Epoch || height < segment.SentAfter)
+        if (WireValues.Epoch(rejected.Rights.Epoch) != _links.Current.Epoch || height < batch.SentAfter)
             return;
         _heights.Report(position, height);
         if (!rejected.Rights.Denied)
         {
-            CountRejection(segment, position, deliveries);
+            CountRejection(batch, position, deliveries);
             return;
         }
 
@@ -541,7 +541,7 @@ internal sealed class CommandPipeline : IDisposable
         var hasCredentials = _options.Credentials is not null;
         if (hasCredentials && rejected.Text is RightsCommand.NoGrant && _window.GrantDenial is null && !Begun.IsFaulted)
             return;
-        _window.VoteDenied(position, segment, rejected.Text, rejected.Rights.Final || !hasCredentials, deliveries);
+        _window.VoteDenied(position, batch, rejected.Text, rejected.Rights.Final || !hasCredentials, deliveries);
         _admission.Admit();
     }
 
@@ -553,14 +553,14 @@ internal sealed class CommandPipeline : IDisposable
     /// The outcome of the batch stays unknown. A rejection concerns one copy under the current limits. An earlier copy may have run, and a
     /// faulty gateway can keep its copy until an epoch allows it.
     /// </remarks>
-    private void CountRejection(PendingSegment segment, int position, Deliveries deliveries)
+    private void CountRejection(OutstandingBatch batch, int position, Deliveries deliveries)
     {
-        segment.RefusedBy.Add(position);
-        if (segment.RefusedBy.Count < Committee.OneHonest)
+        batch.RefusedBy.Add(position);
+        if (batch.RefusedBy.Count < Committee.OneHonest)
             return;
 
-        _window.Fail(segment, ClientFailure.SessionExpired, isFinal: true, deliveries);
-        _options.Sessions.OnGap(_sessions, segment, deliveries);
+        _window.Fail(batch, ClientFailure.SessionExpired, isFinal: true, deliveries);
+        _options.Sessions.OnGap(_sessions, batch, deliveries);
         _admission.Admit();
     }
 }

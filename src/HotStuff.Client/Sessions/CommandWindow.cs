@@ -30,7 +30,7 @@ internal sealed class CommandWindow(int capacity, int needed)
     public int MaxSpan { get; set; } = int.MaxValue;
 
     /// <summary>Called when the last command of a batch is decided.</summary>
-    public Action<PendingSegment>? Decided { get; init; }
+    public Action<OutstandingBatch>? Decided { get; init; }
 
     /// <summary>
     /// How many commands may be added. A delayed batch uses only the capacity of its own commands, until the span limit is reached.
@@ -103,32 +103,32 @@ internal sealed class CommandWindow(int capacity, int needed)
         }
     }
 
-    public void Attach(PendingSegment segment)
+    public void Attach(OutstandingBatch batch)
     {
-        segment.SentAfter = Executed;
-        for (var i = 0; i < segment.Count; i++)
-            SlotOf(segment.FirstSequence + i).Segment = segment;
+        batch.SentAfter = Executed;
+        for (var i = 0; i < batch.Count; i++)
+            SlotOf(batch.FirstSequence + i).Batch = batch;
     }
 
     /// <summary>Finds the batch with exactly this range, unless it is fully decided.</summary>
-    public PendingSegment? Find(long firstSequence, int count)
+    public OutstandingBatch? Find(long firstSequence, int count)
     {
         for (var sequence = Math.Max(firstSequence, Oldest); sequence < Math.Min(Next, firstSequence + count); sequence++)
         {
-            if (SlotOf(sequence).Segment is { } segment)
-                return segment.FirstSequence == firstSequence && segment.Count == count ? segment : null;
+            if (SlotOf(sequence).Batch is { } batch)
+                return batch.FirstSequence == firstSequence && batch.Count == count ? batch : null;
         }
 
         return null;
     }
 
     /// <summary>Whether any result belongs to an undecided command.</summary>
-    public bool Needs(SegmentResults results)
+    public bool Needs(BatchResults results)
     {
         var end = Math.Min(Next, results.LastSequence + 1);
         for (var sequence = Math.Max(results.FirstSequence, Oldest); sequence < end; sequence++)
         {
-            if (SlotOf(sequence).Segment is not null)
+            if (SlotOf(sequence).Batch is not null)
                 return true;
         }
 
@@ -137,19 +137,19 @@ internal sealed class CommandWindow(int capacity, int needed)
 
     /// <summary>Counts a replica's verified results and delivers decided outcomes.</summary>
     /// <remarks>The results have the digest at <paramref name="index"/> in <paramref name="signed"/>.</remarks>
-    public void Vote(int replica, SegmentResults results, Deliveries deliveries, SignedReply? signed = null, int index = 0)
+    public void Vote(int replica, BatchResults results, Deliveries deliveries, SignedReply? signed = null, int index = 0)
     {
         foreach (var result in results)
         {
             if (result.Sequence < Oldest || result.Sequence >= Next)
                 continue;
             ref var slot = ref SlotOf(result.Sequence);
-            if (slot.Segment is not { } segment || Answer.Of(result, results.Execution, segment) is not { } answer)
+            if (slot.Batch is not { } batch || Answer.Of(result, results.Execution, batch) is not { } answer)
                 continue;
             if (slot.Owner is ReceiptRequest receipt && answer.Status == CommandStatus.Executed)
             {
                 // Count only what a third party can check: a signature over this command alone, or over the tree of its batch.
-                if (signed is null || results.Count != segment.Count || (segment.Count > 1 && signed.Tree is null))
+                if (signed is null || results.Count != batch.Count || (batch.Count > 1 && signed.Tree is null))
                     continue;
                 receipt.Add(results.Client, answer, signed, index);
             }
@@ -171,15 +171,15 @@ internal sealed class CommandWindow(int capacity, int needed)
     }
 
     /// <summary>Fails a batch's undecided commands. They stay in flight unless <paramref name="isFinal"/>.</summary>
-    public void Fail(PendingSegment segment, ClientFailure failure, bool isFinal, Deliveries deliveries)
+    public void Fail(OutstandingBatch batch, ClientFailure failure, bool isFinal, Deliveries deliveries)
     {
-        for (var i = 0; i < segment.Count; i++)
+        for (var i = 0; i < batch.Count; i++)
         {
-            var sequence = segment.FirstSequence + i;
+            var sequence = batch.FirstSequence + i;
             if (sequence < Oldest)
                 continue;
             ref var slot = ref SlotOf(sequence);
-            if (!ReferenceEquals(slot.Segment, segment))
+            if (!ReferenceEquals(slot.Batch, batch))
                 continue;
 
             if (isFinal)
@@ -199,17 +199,17 @@ internal sealed class CommandWindow(int capacity, int needed)
 
     /// <summary>Counts a replica's denial of a batch that it has not ordered, and fails the commands once f+1 denials are equal.</summary>
     /// <remarks>Unless the denial is final, a faulty gateway can keep its copy until an epoch allows it.</remarks>
-    public void VoteDenied(int replica, PendingSegment segment, string reason, bool isFinal, Deliveries deliveries)
+    public void VoteDenied(int replica, OutstandingBatch batch, string reason, bool isFinal, Deliveries deliveries)
     {
-        (segment.Denials ??= [])[replica] = (reason, isFinal);
-        if (segment.Denials.Values.Count(denial => denial == (reason, isFinal)) < _needed)
+        (batch.Denials ??= [])[replica] = (reason, isFinal);
+        if (batch.Denials.Values.Count(denial => denial == (reason, isFinal)) < _needed)
             return;
 
         var answer = new Answer(CommandStatus.Denied, Encoding.UTF8.GetBytes(reason), default);
-        for (var sequence = Math.Max(Oldest, segment.FirstSequence); sequence < segment.FirstSequence + segment.Count; sequence++)
+        for (var sequence = Math.Max(Oldest, batch.FirstSequence); sequence < batch.FirstSequence + batch.Count; sequence++)
         {
             ref var slot = ref SlotOf(sequence);
-            if (!ReferenceEquals(slot.Segment, segment))
+            if (!ReferenceEquals(slot.Batch, batch))
                 continue;
             (slot.Owner as TaskCompletionSource<CommandResult>)?.TrySetException(Failures.Denied(ResultOf(answer).Span, mayRun: !isFinal));
             // A sink sees only the failure, which must then leave the outcome open.
@@ -309,8 +309,8 @@ internal sealed class CommandWindow(int capacity, int needed)
     private void Decide(ref Slot slot, long sequence, in Answer answer, ClientFailure failure, Deliveries deliveries)
     {
         _undecided--;
-        if (--slot.Segment!.Undecided == 0)
-            Decided?.Invoke(slot.Segment);
+        if (--slot.Batch!.Undecided == 0)
+            Decided?.Invoke(slot.Batch);
         var result = ResultOf(answer);
         if (slot.Owner is { } owner)
             deliveries.Add(owner, new CommandOutcome(sequence, slot.Tag, slot.Index, answer.Status, result, failure), answer.Height);
@@ -336,7 +336,7 @@ internal sealed class CommandWindow(int capacity, int needed)
         public object? Owner;
 
         // Null before the command is sent and after it is decided.
-        public PendingSegment? Segment;
+        public OutstandingBatch? Batch;
         public Answer Answer;
         public ReplicaSet Voters;
         public long Tag;
@@ -364,7 +364,7 @@ internal readonly record struct Answer(CommandStatus Status, ReadOnlyMemory<byte
     public const CommandStatus OtherCommand = (CommandStatus)byte.MaxValue;
 
     /// <summary>Returns null if the result does not concern the sent batch. Unsigned commands have no execution.</summary>
-    public static Answer? Of(CommandResult result, Execution? execution, PendingSegment sent)
+    public static Answer? Of(CommandResult result, Execution? execution, OutstandingBatch sent)
     {
         if (execution is not { } ran)
             return new Answer(result.Status, result.Result, default);

@@ -113,7 +113,7 @@ internal sealed class LinkPool : IAsyncDisposable
     {
         lock (_lock)
         {
-            var last = _current.Committee.MemberAt(_last % _current.Committee.Size);
+            var last = _current.Committee.ValidatorAt(_last % _current.Committee.Size);
             _last = Math.Max(0, next.Committee.PositionOf(last));
             _current = next;
             _suggestedBy.Clear();

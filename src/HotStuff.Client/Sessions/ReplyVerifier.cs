@@ -9,7 +9,7 @@ namespace HotStuff.Client.Sessions;
 /// <param name="isNeeded">Whether any result is for an undecided command. If not, the costly verification is skipped.</param>
 /// <param name="findSent">Finds the undecided batch with exactly the sequence numbers of some results.</param>
 internal sealed class ReplyVerifier(
-    ClientOptions options, Func<SegmentResults[], bool> isNeeded, Func<SegmentResults, PendingSegment?> findSent)
+    ClientOptions options, Func<BatchResults[], bool> isNeeded, Func<BatchResults, OutstandingBatch?> findSent)
 {
     private long _notNeeded;
     private long _badSignatures;
@@ -55,20 +55,20 @@ internal sealed class ReplyVerifier(
     }
 
     /// <summary>Builds the tree from the commands that the client sent; null if it awaits no such batch.</summary>
-    private ReceiptTree? TreeOf(SegmentResults[] batch)
+    private ReceiptTree? TreeOf(BatchResults[] batch)
     {
         if (batch is not [{ Count: > 1 } results] || findSent(results) is not { } sent || results.Execution?.Commands != sent.Commands)
             return null;
-        var encoded = sent.Message.Segment.Memory;
-        return new ReceiptTree(CommandSegment.TryRead(ref encoded, int.MaxValue)!, results);
+        var encoded = sent.Message.Batch.Memory;
+        return new ReceiptTree(CommandBatch.TryRead(ref encoded, int.MaxValue)!, results);
     }
 
-    private SegmentResults[]? Read(ClientId client, Replies replies)
+    private BatchResults[]? Read(ClientId client, Replies replies)
     {
-        var batch = new SegmentResults[replies.Segments.Count];
+        var batch = new BatchResults[replies.Batches.Count];
         for (var i = 0; i < batch.Length; i++)
         {
-            if (options.Sessions.ReadResults(client, replies.Segments[i]) is not { } results)
+            if (options.Sessions.ReadResults(client, replies.Batches[i]) is not { } results)
                 return null;
             batch[i] = results;
         }
@@ -78,7 +78,7 @@ internal sealed class ReplyVerifier(
 }
 
 /// <summary>The authentic results of one reply. <paramref name="Signed"/> is null if they are of no use for receipts.</summary>
-internal readonly record struct VerifiedReplies(SegmentResults[] Batch, SignedReply? Signed);
+internal readonly record struct VerifiedReplies(BatchResults[] Batch, SignedReply? Signed);
 
 /// <summary>A verified signature of a replica's identity key over a list of digests, which may be that of one tree.</summary>
 internal sealed record SignedReply(Epoch Epoch, ReplicaId Replica, Signature Signature, Digest[] Digests, ReceiptTree? Tree);

@@ -124,7 +124,7 @@ internal sealed class ProofCollector(EpochLinks replicas, ReadOnlyMemory<byte> k
         var answer = reply.Outcome == QueryReply.Types.Outcome.Answered
             && Frame.TryParse(Parsers.KeyProofs, new ReadOnlySequence<byte>(reply.Result.Memory), out var read) ? read : null;
         foreach (var proof in answer?.Proofs.Take(KeyProofValues.MaxCheckpoints) ?? [])
-            AddIfValid(Replicas.Committee.MemberAt(position), proof);
+            AddIfValid(Replicas.Committee.ValidatorAt(position), proof);
         if (answer is null or { Lack: not KeyProofs.Types.Lack.Nothing })
             _lacking.Add(position);
         if (_lacking.Count >= Replicas.Committee.Quorum)

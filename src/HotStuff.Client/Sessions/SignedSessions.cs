@@ -43,18 +43,18 @@ internal class SignedSessions
     public virtual void OnExpired(SessionLifecycle session, Deliveries deliveries) => session.Renew(deliveries);
 
     /// <summary>Continues after a rejected batch has left a gap in the sequence numbers.</summary>
-    public virtual void OnGap(SessionLifecycle session, PendingSegment rejected, Deliveries deliveries) => session.Renew(deliveries);
+    public virtual void OnGap(SessionLifecycle session, OutstandingBatch rejected, Deliveries deliveries) => session.Renew(deliveries);
 
     /// <summary>Whether a client is still usable after a failure.</summary>
     public virtual bool Survives(ClientFailure failure) => failure != ClientFailure.Closed;
 
-    public virtual bool IsAbout(Rejected rejection, PendingSegment sent) => WireValues.Digest(rejection.Commands) == sent.Commands;
+    public virtual bool IsAbout(Rejected rejection, OutstandingBatch sent) => WireValues.Digest(rejection.Commands) == sent.Commands;
 
-    public virtual SegmentResults? ReadResults(ClientId client, SegmentResult result) => WireValues.SignedResults(client, result);
+    public virtual BatchResults? ReadResults(ClientId client, BatchResult result) => WireValues.SignedResults(client, result);
 
     /// <summary>What a replica signs for some results, and the digests that a receipt needs to rebuild it.</summary>
     public virtual (byte[] Statement, Digest[] Digests) StatementOf(
-        Committee committee, ReplicaId replica, ClientId client, SegmentResults[] batch, ReceiptTree? tree)
+        Committee committee, ReplicaId replica, ClientId client, BatchResults[] batch, ReceiptTree? tree)
     {
         Digest[] digests = tree is null ? Array.ConvertAll(batch, results => results.ToReceipt()) : [tree.Digest];
         return (SignedBytes.Reply(committee.Chain, committee.Epoch, replica, client, ReceiptDigests.OfList(digests)), digests);

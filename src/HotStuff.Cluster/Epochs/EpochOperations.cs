@@ -40,7 +40,7 @@ internal sealed class EpochOperations(
         {
             var known = epochs.Now;
             return new EpochNeighbours(
-                [.. known.Chain.Before(known.Current)?.Committee.Members.Except(known.Current.Committee.Members) ?? []],
+                [.. known.Chain.Before(known.Current)?.Committee.Validators.Except(known.Current.Committee.Validators) ?? []],
                 known.Chain.UpTo(known.Current.Epoch).End?.Statement.Height ?? Height.Genesis,
                 known.Next);
         }
@@ -134,7 +134,7 @@ internal sealed class EpochOperations(
         var current = known.Current;
         var change = next.ToChange(current.Limits);
         if (next.Configuration.Salvage is not null
-            && known.History.Latest.Verify(new Unverified<CommandSegment>(change)).Value is null)
+            && known.History.Latest.Verify(new Unverified<CommandBatch>(change)).Value is null)
         {
             return InventedSalvage;
         }
@@ -151,7 +151,7 @@ internal sealed class EpochOperations(
         if (absent.Count > 0)
             return Objection.OfNewValidators(EpochWarnings.Names(absent, new OwnerNames(next.Configuration.Limits.Owners)));
 
-        consensus.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([change], PassedOn: false)));
+        consensus.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([change], IsForwarded: false)));
         return null;
     }
 

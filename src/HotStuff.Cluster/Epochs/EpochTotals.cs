@@ -25,7 +25,7 @@ internal sealed record EpochTotals(ProtocolLimits Largest)
         };
         return new EpochTotals(largest)
         {
-            Validators = Validators.Union(next.Committee.Members),
+            Validators = Validators.Union(next.Committee.Validators),
             Observers = Observers.Union(next.Observers.Select(node => node.Replica)),
             FrameLimits = [.. FrameLimits.Where(earlier => earlier.Bytes > frameBytes), (next.Epoch, frameBytes)],
         };

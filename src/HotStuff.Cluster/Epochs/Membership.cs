@@ -189,7 +189,7 @@ internal sealed record Membership
             throw Broken("the replica never returns to an earlier epoch");
         if (changed.Certified?.ForkWith(changed.Chain) is not null)
             throw Broken("all proven epochs are of one history");
-        if (changed.Current.Committee.Members.Except(table.Linked.Select(node => node.Replica)).Any())
+        if (changed.Current.Committee.Validators.Except(table.Linked.Select(node => node.Replica)).Any())
             throw Broken("each current validator is linked");
         if (table.Linked.Any(node => !table.MaySpeak(node.Replica) || table.KeysOf(node.Replica).IsEmpty))
             throw Broken("each linked node has a role and a key");

@@ -23,8 +23,8 @@ internal sealed class NodeKeys
             }
             : signer;
         Certificate = new OwnCertificate(genesis.ChainId, () => Signer, time);
-        var secret = settings.Ops.SecretFile is { } file ? MemberSecret.Load(file) : null;
-        MemberSecurity = new ReplicaSecurity(
+        var secret = settings.Ops.SecretFile is { } file ? ManagementSecret.Load(file) : null;
+        ManagementSecurity = new ReplicaSecurity(
             settings.Tls,
             genesis.ChainId,
             new OwnCertificate(genesis.ChainId, () => Signer, time) { Secret = secret },
@@ -45,7 +45,7 @@ internal sealed class NodeKeys
     public OwnCertificate Certificate { get; }
 
     /// <summary>Authenticates management cluster members by replica key or by the seeds' secret.</summary>
-    public ReplicaSecurity MemberSecurity { get; }
+    public ReplicaSecurity ManagementSecurity { get; }
 
     /// <summary>Whether an epoch lists other keys for this replica than those in use.</summary>
     public bool DifferFrom(EpochConfiguration? epoch) =>

@@ -133,7 +133,7 @@ internal sealed class ReplicaEpochs(
     /// <summary>Answers a peer that forwards an already completed epoch change.</summary>
     public void OnForwarded(ReplicaEvent.CommandsArrived arrived, PeersSnapshot peers)
     {
-        if (arrived.ForwardedBy is { } sender && peers.Find(sender) is { } link && _succession.AnswerTo(arrived.Segments) is { } answer)
+        if (arrived.ForwardedBy is { } sender && peers.Find(sender) is { } link && _succession.AnswerTo(arrived.Batches) is { } answer)
             link.Target.Tell(WireEncoder.Encode(answer, link.Own), ActorRefs.NoSender);
     }
 
@@ -183,7 +183,7 @@ internal sealed class ReplicaEpochs(
             return;
         _askedWitnesses = (epoch, since, now);
         var witnesses = _histories.WitnessesOf(handover, peers);
-        foreach (var member in Choice.Trusted.SelectMany(committee => committee.Members).Except(witnesses))
+        foreach (var member in Choice.Trusted.SelectMany(committee => committee.Validators).Except(witnesses))
             Send(peers, member, new Inquiry(self, 0) { InEpoch = epoch });
         if (now - since >= UsualWait && last - since < UsualWait)
         {

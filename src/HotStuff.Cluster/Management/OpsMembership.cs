@@ -34,7 +34,7 @@ internal sealed class OpsMembership(
                 .Select(seed => seed.Address.At(seed.Address.Ports.Ops)).ToList();
             var intervals = IntervalsFor(validators.Count(validator => validator.Address.Host == address.Host));
             var paced = settings with { Ops = settings.Ops with { Akka = settings.Ops.Akka.SafeWithFallback(intervals) } };
-            _ops = OpsSystem.Start(paced, address.Host, address.Ports.Ops, seeds, loggers, "replica", epochs.Keys.MemberSecurity);
+            _ops = OpsSystem.Start(paced, address.Host, address.Ports.Ops, seeds, loggers, "replica", epochs.Keys.ManagementSecurity);
             _ = _ops.FollowSeedsAsync(() => Join(feed));
             _ops.System.ActorOf(FeedExchange.Props(self.Index, () => epochs.Now.Current.NextReplica, feed), "feed");
             return true;

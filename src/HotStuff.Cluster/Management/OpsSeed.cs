@@ -5,7 +5,7 @@ using HotStuff.Transport;
 namespace HotStuff.Cluster;
 
 /// <summary>A standalone seed, which keeps the management cluster discoverable while replicas come and go.</summary>
-internal sealed class OpsSeed : IOpsMember, IAsyncDisposable
+internal sealed class OpsSeed : IManagedNode, IAsyncDisposable
 {
     /// <summary>The default port of a seed.</summary>
     public const int DefaultPort = 4053;
@@ -59,7 +59,7 @@ internal sealed class OpsSeed : IOpsMember, IAsyncDisposable
                 "a seed needs a secret, from 'openssl rand -hex 24' for example: give it and all nodes the same hotstuff.ops.secret-file");
         }
 
-        var secret = MemberSecret.Load(file);
+        var secret = ManagementSecret.Load(file);
         return new ReplicaSecurity(
             settings.Tls,
             default,

@@ -161,7 +161,7 @@ internal sealed class OpsSystem
 }
 
 /// <summary>A process in the management cluster, with or without a replica. Thread-safe.</summary>
-internal interface IOpsMember
+internal interface IManagedNode
 {
     /// <summary>The management cluster membership; null while not a member.</summary>
     OpsSystem? Ops { get; }

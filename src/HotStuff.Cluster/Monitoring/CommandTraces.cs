@@ -66,14 +66,14 @@ internal sealed class CommandTraces
     }
 
     /// <summary>Records the span from arrival at the gateway to the result.</summary>
-    internal void Received(CommandSegment segment, TimeSpan ago) =>
-        Span("received", ActivityKind.Server, segment.Client, segment.FirstSequence, segment.Count, Now - ago, block: null);
+    internal void Received(CommandBatch batch, TimeSpan ago) =>
+        Span("received", ActivityKind.Server, batch.Client, batch.FirstSequence, batch.Count, Now - ago, block: null);
 
     internal void Proposed(Block block) => Each("proposed", ActivityKind.Producer, block, Now);
 
     internal void Executed(Block block, TimeSpan ago) => Each("executed", ActivityKind.Consumer, block, Now - ago);
 
-    internal void Replied(IReadOnlyList<SegmentResults> replies)
+    internal void Replied(IReadOnlyList<BatchResults> replies)
     {
         if (!Source.HasListeners())
             return;
@@ -85,8 +85,8 @@ internal sealed class CommandTraces
     {
         if (!Source.HasListeners())
             return;
-        foreach (var segment in block.Segments)
-            Span(name, kind, segment.Client, segment.FirstSequence, segment.Count, start, block);
+        foreach (var batch in block.Batches)
+            Span(name, kind, batch.Client, batch.FirstSequence, batch.Count, start, block);
     }
 
     private void Span(string name, ActivityKind kind, ClientId client, long firstSequence, int count, DateTimeOffset start, Block? block)

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.ObjectModel;
 using Akka.Actor;
 using HotStuff.Client;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Transport;
@@ -13,7 +13,7 @@ namespace HotStuff.Cluster;
 /// The only interface through which operator commands, the live page and dashboards access a running node. No operation can make the
 /// replica break its signing rules. Thread-safe.
 /// </summary>
-internal interface IOperatedNode : IOpsMember
+internal interface IOperatedNode : IManagedNode
 {
     /// <summary>This replica's id.</summary>
     ReplicaId Self { get; }
@@ -39,7 +39,7 @@ internal interface IOperatedNode : IOpsMember
     /// <summary>The consensus system, for inspecting its actors, <see cref="TransportCounters"/> and <see cref="MailboxDrops"/>.</summary>
     ActorSystem ConsensusSystem { get; }
 
-    IReadOnlyList<ActorSystem> IOpsMember.Systems => Ops is { } ops ? [ConsensusSystem, ops.System] : [ConsensusSystem];
+    IReadOnlyList<ActorSystem> IManagedNode.Systems => Ops is { } ops ? [ConsensusSystem, ops.System] : [ConsensusSystem];
 
     /// <summary>Whether the replica is paused (<see cref="Pause"/>).</summary>
     bool IsPaused { get; }

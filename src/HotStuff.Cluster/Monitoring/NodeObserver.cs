@@ -79,7 +79,7 @@ internal sealed class CommitWatch(TimeProvider time)
     public static readonly TimeSpan MinStall = TimeSpan.FromSeconds(30);
 
     private readonly Lock _lock = new();
-    private (long Commands, SegmentKey Oldest, long Since)? _waiting;
+    private (long Commands, BatchKey Oldest, long Since)? _waiting;
 
     /// <summary>
     /// The longest normal wait: twice the time for f + 1 views, that is, f unresponsive leaders in a row and the next leader.
@@ -92,7 +92,7 @@ internal sealed class CommitWatch(TimeProvider time)
     }
 
     /// <summary>Records a sample; returns the stall's duration if it exceeds the bound.</summary>
-    public TimeSpan? Look(long committedCommands, SegmentKey? oldestPending, TimeSpan bound)
+    public TimeSpan? Look(long committedCommands, BatchKey? oldestPending, TimeSpan bound)
     {
         lock (_lock)
         {

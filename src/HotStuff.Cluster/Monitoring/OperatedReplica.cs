@@ -48,7 +48,7 @@ internal sealed class OperatedReplica(ConsensusSetup setup, TimeProvider time)
                 _setup.Counters.WhilePaused();
                 return true;
             // Hold this event only once per peer, since a peer may authenticate many times during a pause.
-            case ReplicaEvent.PeerProven proven when _held.Contains((proven, sender)):
+            case ReplicaEvent.PeerAuthenticated proven when _held.Contains((proven, sender)):
                 return true;
             case ReplicaEvent local:
                 _held.Enqueue((local, sender));

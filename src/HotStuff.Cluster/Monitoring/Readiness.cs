@@ -92,7 +92,7 @@ internal sealed record Readiness(FormattableString? Problem, ReplicaCondition Co
     public static ReplicaCondition ConditionOf(IOperatedNode node, NodeReport report)
     {
         var committee = node.Configuration.Committee;
-        var heard = committee.Members.Count(member => member == node.Self || report.Hears(member));
+        var heard = committee.Validators.Count(id => id == node.Self || report.Hears(id));
         var own = Of(node, report);
         return own.IsReady && committee.Contains(node.Self) && heard < committee.Quorum ? SilentPeers : own.Condition;
     }

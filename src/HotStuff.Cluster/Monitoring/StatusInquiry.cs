@@ -47,14 +47,14 @@ internal sealed record StatusInquiry(object Asker, long Id, bool WithDigest, boo
     /// <summary>Null if the executor has answered.</summary>
     internal BusyExecutor? Busy { get; init; }
 
-    internal ImmutableArray<ReplicaId> SlowMembers { get; init; } = [];
+    internal ImmutableArray<ReplicaId> SlowValidators { get; init; } = [];
 
     internal StatusInquiry About(Replica replica, PeersSnapshot peers, string? dispute = null) => this with
     {
         Replica = replica.Status with { Dispute = dispute },
         HighestCertified = replica.HighestCertified,
         Holdings = replica.Holdings,
-        SlowMembers = replica.SlowMembers,
+        SlowValidators = replica.SlowValidators,
         Peers = peers,
     };
 }

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using HotStuff.Client;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -102,7 +102,7 @@ internal sealed class StatusReporter(
             HighestCertified = inquiry.HighestCertified,
             PendingCommands = (inquiry.Replica?.PendingCommands ?? 0) + (inquiry.Replica?.UnfinishedChange is null ? 0 : 1),
             Timeouts = inquiry.Replica?.Timeouts ?? 0,
-            SlowMembers = inquiry.SlowMembers,
+            SlowValidators = inquiry.SlowValidators,
             // Removed and invited replicas are linked too, but cannot complete a quorum.
             PeersProven = inquiry.Peers.Links.Count(link => committee.Contains(link.Address.Replica) && IsReached(link)),
             Executed = inquiry.Executed,

@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using Akka.Event;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Crypto;
 
 namespace HotStuff.Cluster;
@@ -33,7 +33,7 @@ internal sealed class ClientPort(NodeSettings settings, Genesis genesis, OpenedN
             Runtime = opened.Runtime,
             TimeProvider = opened.Runtime.Time,
             Limits = genesis.Limits,
-            MaxSegmentBytes = ClientListenerOptions.SegmentBytesOf(genesis.Limits, genesis.Committee.Size),
+            MaxBatchBytes = ClientListenerOptions.BatchBytesOf(genesis.Limits, genesis.Committee.Size),
             Host = settings.Gateway.Host ?? address.Host,
             Port = settings.Gateway.Port == 0 ? address.Ports.Client : settings.Gateway.Port,
             MaxConnections = settings.Gateway.MaxConnections,

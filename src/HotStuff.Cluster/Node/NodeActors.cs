@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Client;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;

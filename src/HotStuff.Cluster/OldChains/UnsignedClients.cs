@@ -3,7 +3,7 @@ using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>The gateway of a chain with unsigned commands. Its clients prove no key, and expect only results to be signed.</summary>
 internal sealed class UnsignedClients : SignedClients
@@ -25,21 +25,21 @@ internal sealed class UnsignedClients : SignedClients
 
     public override bool MayRequest(FrameType type) => type is not (FrameType.OpenSession or FrameType.Subscribe);
 
-    public override bool ExpiresSoon(ClientListenerOptions options, CommandSegment batch) => false;
+    public override bool ExpiresSoon(ClientListenerOptions options, CommandBatch batch) => false;
 
-    public override bool IsAuthentic(ClientListenerOptions options, CommandSegment batch) => true;
+    public override bool IsAuthentic(ClientListenerOptions options, CommandBatch batch) => true;
 
     public override Height MinHeightOf(QueryRequest query) => Height.Genesis;
 
     public override bool CanParse(QueryOutcome outcome) => outcome == QueryOutcome.Answered;
 
-    public override void Bind(ClientListenerOptions options, Rejected rejection, CommandSegment batch)
+    public override void Bind(ClientListenerOptions options, Rejected rejection, CommandBatch batch)
     {
     }
 
     public override (FrameType Type, IMessage Message)? TrySign(
         ClientListenerOptions options, ByteString nonce, FrameType type, IMessage message) => (type, message);
 
-    public override byte[] StatementOf(ChainId chain, Epoch epoch, ReplicaId replica, List<SegmentResults> results, ReceiptTree? tree) =>
-        SignedBytes.Reply(chain, replica, results[0].Client, SegmentResults.DigestOf(results));
+    public override byte[] StatementOf(ChainId chain, Epoch epoch, ReplicaId replica, List<BatchResults> results, ReceiptTree? tree) =>
+        SignedBytes.Reply(chain, replica, results[0].Client, BatchResults.DigestOf(results));
 }

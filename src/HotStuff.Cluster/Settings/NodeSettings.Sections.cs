@@ -57,7 +57,8 @@ internal sealed record GatewaySettings(string? Host, int Port, int MaxConnection
 /// <param name="Port">The port; 0: the genesis file's.</param>
 /// <param name="Seeds">host:port of the members to join; none: the first two validators of the genesis file.</param>
 /// <param name="LeaveTimeout">How long a clean leave may take.</param>
-internal sealed record OpsSettings(bool Enabled, string? Host, string? BindHost, int Port, IReadOnlyList<string> Seeds, TimeSpan LeaveTimeout)
+internal sealed record OpsSettings(
+    bool Enabled, string? Host, string? BindHost, int Port, IReadOnlyList<string> Seeds, TimeSpan LeaveTimeout)
 {
     /// <summary>A file with a secret that all members know; null: members authenticate each other by their replicas' keys alone.</summary>
     public string? SecretFile { get; init; }
@@ -112,7 +113,7 @@ internal sealed record CommandSettings(
 /// <summary>Size limits of this replica's proposals, within the chain's limits.</summary>
 /// <param name="MaxCommands">Maximum commands per block; <see cref="int.MaxValue"/> when not limited here.</param>
 /// <param name="MaxBytes">Maximum payload bytes per block; <see cref="int.MaxValue"/> when not limited here.</param>
-internal sealed record BatchSettings(int MaxCommands, int MaxBytes);
+internal sealed record BlockSettings(int MaxCommands, int MaxBytes);
 
 /// <summary>Memory limits.</summary>
 /// <param name="MempoolCommands">Commands waiting to be proposed.</param>

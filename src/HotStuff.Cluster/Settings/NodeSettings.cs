@@ -43,7 +43,7 @@ public sealed record NodeSettings
         Pacemaker = ReadPacemaker(read);
         ViewsInTimeout = read.Number("view-timeout.views", 0, 100);
         SpreadAbove = read.OptionalBytes("spread-above", "1 KiB", "16 GiB") ?? 0;
-        Batch = new BatchSettings(
+        Block = new BlockSettings(
             read.OptionalNumber("batch.max-commands", 1, 1_000_000) ?? int.MaxValue,
             (int)(read.OptionalBytes("batch.max-bytes", "1 KiB", "16 MiB") ?? int.MaxValue));
         Bounds = new BoundsSettings(
@@ -175,7 +175,7 @@ public sealed record NodeSettings
     internal PacemakerSettings Pacemaker { get; init; }
 
     /// <summary>Size limits of this replica's proposals.</summary>
-    internal BatchSettings Batch { get; init; }
+    internal BlockSettings Block { get; init; }
 
     /// <summary>Memory limits.</summary>
     internal BoundsSettings Bounds { get; init; }
@@ -234,8 +234,8 @@ public sealed record NodeSettings
     {
         Limits = limits,
         Pacemaker = Pacemaker,
-        BatchCommands = Batch.MaxCommands,
-        BatchBytes = Batch.MaxBytes,
+        ProposalMaxCommands = Block.MaxCommands,
+        ProposalMaxBytes = Block.MaxBytes,
         MempoolCommands = Bounds.MempoolCommands,
         MempoolBytes = Bounds.MempoolBytes,
         UncommittedBlocks = Bounds.UncommittedBlocks,

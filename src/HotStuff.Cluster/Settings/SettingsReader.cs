@@ -110,7 +110,7 @@ internal sealed class SettingsReader(Config config)
     /// <summary>A list of Ed25519 public keys, returned in lower case.</summary>
     public IReadOnlyList<string> PublicKeys(string key) =>
     [
-        .. Items(key).Select(text => text.Length == 2 * SegmentProof.KeySize && text.All(char.IsAsciiHexDigit)
+        .. Items(key).Select(text => text.Length == 2 * BatchProof.KeySize && text.All(char.IsAsciiHexDigit)
             ? text.ToLowerInvariant()
             : throw Refused(key, text, "public keys as hotstuff client-key prints them")),
     ];

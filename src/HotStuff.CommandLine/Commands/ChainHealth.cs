@@ -58,7 +58,7 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
     /// <summary>A faulty replica can begin an approved epoch before its new validators run. No answer says whether they have.</summary>
     private IEnumerable<ReplicaId> AwaitedNewcomers => ReadyCount < _committee.Quorum && chain.Replicas.Any(status => status is not null)
         && chain.Epochs?.Find(new Epoch(_committee.Epoch.Number - 1)) is { } before
-            ? _faults.Where(fault => fault.Condition == NoAnswer).Select(fault => fault.Replica).Except(before.Committee.Members)
+            ? _faults.Where(fault => fault.Condition == NoAnswer).Select(fault => fault.Replica).Except(before.Committee.Validators)
             : [];
 
     /// <summary>The condition of a validator or observer.</summary>
@@ -77,7 +77,8 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
 
     /// <summary>Whether f+1 other validators find a member slow, so that an honest one does.</summary>
     public bool IsSlow(ReplicaId member) =>
-        chain.Replicas.Count(one => one is not null && one.Replica != member && one.SlowMembers.Contains(member)) >= _committee.OneHonest;
+        chain.Replicas.Count(one => one is not null && one.Replica != member && one.SlowValidators.Contains(member))
+            >= _committee.OneHonest;
 
     /// <summary>The verdict, and a line for each kind of fault.</summary>
     public IEnumerable<string> Lines()
@@ -97,7 +98,7 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
                 + "if it has never run, start it with that epoch's file";
         }
 
-        if (names.Labels(_committee.Members.Where(IsSlow)) is { Length: > 0 } slow)
+        if (names.Labels(_committee.Validators.Where(IsSlow)) is { Length: > 0 } slow)
             yield return $"  {slow}: slow as a leader; see \"A replica is slow\" in docs/operate/troubleshooting.md";
     }
 

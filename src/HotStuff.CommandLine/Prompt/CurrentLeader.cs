@@ -30,6 +30,6 @@ internal static class CurrentLeader
     public static ReplicaId? Agreed(IEnumerable<ReplicaId> reported, Committee committee)
     {
         var (leader, reports) = reported.CountBy(replica => replica).OrderByDescending(count => count.Value).FirstOrDefault();
-        return reports >= committee.OneHonest && committee.Members.Contains(leader) ? leader : null;
+        return reports >= committee.OneHonest && committee.Validators.Contains(leader) ? leader : null;
     }
 }

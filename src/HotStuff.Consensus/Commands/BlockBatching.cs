@@ -53,7 +53,7 @@ internal sealed class BlockBatching(ReplicaOptions options, BlockTree tree, Outb
     }
 
     /// <summary>Whether to act as if no commands were ready. The QC of <paramref name="parent"/> must have opened the view.</summary>
-    public bool Holds(View view, Block parent, ImmutableArray<CommandSegment> ready)
+    public bool Holds(View view, Block parent, ImmutableArray<CommandBatch> ready)
     {
         _prompt.Note(tree.Root);
         // On a wide network, views cost time rather than CPU, and none should go unused.
@@ -102,23 +102,23 @@ internal sealed class BlockBatching(ReplicaOptions options, BlockTree tree, Outb
     private static TimeSpan Max(TimeSpan one, TimeSpan other) => one > other ? one : other;
 
     // Any batch ends the wait for its client. Waiting for a number of commands would delay arrivals that do not depend on results.
-    private bool AwaitsClientsOf(Block block, ImmutableArray<CommandSegment> ready)
+    private bool AwaitsClientsOf(Block block, ImmutableArray<CommandBatch> ready)
     {
-        var returned = ready.Select(segment => segment.Client).ToHashSet();
-        var awaited = block.Segments.Where(segment =>
-            segment.Count >= MinAwaitedBatch && _prompt.Contains(segment.Client) && !returned.Contains(segment.Client));
+        var returned = ready.Select(batch => batch.Client).ToHashSet();
+        var awaited = block.Batches.Where(batch =>
+            batch.Count >= MinAwaitedBatch && _prompt.Contains(batch.Client) && !returned.Contains(batch.Client));
         // The last few callers are not worth the wait.
-        return awaited.Sum(segment => segment.Count) > block.CommandCount / 8;
+        return awaited.Sum(batch => batch.Count) > block.CommandCount / 8;
     }
 
     // Counts the commands that are ready, in flight or just committed. They must fit into one block, or holding them would add a backlog.
-    private bool IsModerateLoad(Block parent, ImmutableArray<CommandSegment> ready)
+    private bool IsModerateLoad(Block parent, ImmutableArray<CommandBatch> ready)
     {
         var (commands, bytes) = (0, 0);
-        foreach (var segment in tree.Uncommitted(parent).Append(tree.Root).SelectMany(block => block.Segments).Concat(ready))
+        foreach (var batch in tree.Uncommitted(parent).Append(tree.Root).SelectMany(block => block.Batches).Concat(ready))
         {
-            commands += segment.Count;
-            bytes += segment.Encoded.Length;
+            commands += batch.Count;
+            bytes += batch.Encoded.Length;
             if (commands > Math.Min(MaxLoad, options.OwnBlockCommands) || bytes > Math.Min(MaxLoadBytes, options.OwnBlockBytes))
                 return false;
         }

@@ -7,12 +7,12 @@ namespace HotStuff.Consensus;
 /// the client with the smallest share of this block and its uncommitted ancestors.
 /// </summary>
 /// <remarks><paramref name="number"/> is unique per mempool. <paramref name="taken"/> holds the batches of uncommitted ancestors.</remarks>
-internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes)
+internal sealed class BlockSelection(long number, IReadOnlySet<BatchKey> taken, int maxCommands, int maxBytes)
 {
     // Bounds the work for an origin with many sessions whose batches cannot be selected.
     private const int MaxSkippedClients = 256;
 
-    private readonly ImmutableArray<CommandSegment>.Builder _selected = ImmutableArray.CreateBuilder<CommandSegment>();
+    private readonly ImmutableArray<CommandBatch>.Builder _selected = ImmutableArray.CreateBuilder<CommandBatch>();
     private readonly List<Contender> _contenders = [];
     private int _commands;
     private int _bytes;
@@ -23,7 +23,7 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
     /// <summary>
     /// Returns the signed copy of a batch to put in the block, or null if the batch must wait. A waiting batch delays only its own client.
     /// </summary>
-    public Func<WaitingSegment, CommandSegment?>? Admit { get; init; }
+    public Func<WaitingBatch, CommandBatch?>? Admit { get; init; }
 
     /// <summary>Adds a queue. Earlier queues win ties.</summary>
     public void Add(OriginQueue queue)
@@ -40,14 +40,14 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
     /// small blocks would never propose a larger batch.
     /// </summary>
     /// <param name="precedence">Whether the first queue gets the first pick, regardless of batch size.</param>
-    public ImmutableArray<CommandSegment> Select(bool precedence = false)
+    public ImmutableArray<CommandBatch> Select(bool precedence = false)
     {
         while (_contenders.Count > 0)
         {
             var next = precedence && Began is null ? _contenders[0] : WithSmallestShare();
             var waiting = next.Waiting;
             // Skip the batch if another origin's copy of it has been selected meanwhile.
-            if (waiting.Batch.SelectedBy == number)
+            if (waiting.Pending.SelectedBy == number)
                 next.KeepClient();
             else if (TryTake(waiting))
                 next.Charge();
@@ -61,19 +61,19 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
         return _selected.ToImmutable();
     }
 
-    private bool Fits(CommandSegment segment) => segment.Count <= maxCommands - _commands && segment.Encoded.Length <= maxBytes - _bytes;
+    private bool Fits(CommandBatch batch) => batch.Count <= maxCommands - _commands && batch.Encoded.Length <= maxBytes - _bytes;
 
-    private bool TryTake(WaitingSegment waiting)
+    private bool TryTake(WaitingBatch waiting)
     {
-        if (Began is not null && !Fits(waiting.Segment))
+        if (Began is not null && !Fits(waiting.Batch))
             return false;
-        if ((Admit is null ? waiting.Segment : Admit(waiting)) is not { } segment)
+        if ((Admit is null ? waiting.Batch : Admit(waiting)) is not { } batch)
             return false;
         Began ??= waiting.Queue;
-        _selected.Add(segment);
-        waiting.Batch.SelectedBy = number;
-        _commands += segment.Count;
-        _bytes += segment.Encoded.Length;
+        _selected.Add(batch);
+        waiting.Pending.SelectedBy = number;
+        _commands += batch.Count;
+        _bytes += batch.Encoded.Length;
         return true;
     }
 
@@ -89,18 +89,18 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
         return smallest;
     }
 
-    private bool IsTaken(WaitingSegment waiting) => waiting.Batch.SelectedBy == number || taken.Contains(waiting.Segment.Key);
+    private bool IsTaken(WaitingBatch waiting) => waiting.Pending.SelectedBy == number || taken.Contains(waiting.Batch.Key);
 
     /// <summary>The larger of the command share and the byte share, so that both stay fair.</summary>
     private double ShareOf(Usage usage) => Math.Max((double)usage.Commands / maxCommands, (double)usage.Bytes / maxBytes);
 
     private readonly record struct Usage(long Commands, long Bytes)
     {
-        public Usage Plus(CommandSegment segment) => new(Commands + segment.Count, Bytes + segment.Encoded.Length);
+        public Usage Plus(CommandBatch batch) => new(Commands + batch.Count, Bytes + batch.Encoded.Length);
     }
 
     /// <summary>A client's next batch, and the size of its earlier ones.</summary>
-    private readonly record struct Cursor(LinkedListNode<WaitingSegment>? Next, Usage Before);
+    private readonly record struct Cursor(LinkedListNode<WaitingBatch>? Next, Usage Before);
 
     /// <summary>An origin with its next batch.</summary>
     private sealed class Contender(BlockSelection selection, OriginQueue queue)
@@ -111,7 +111,7 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
         private Usage _usage;
         private int _order;
 
-        public WaitingSegment Waiting => _current.Next!.Value;
+        public WaitingBatch Waiting => _current.Next!.Value;
 
         /// <summary>The origin's share of the block, including <see cref="Waiting"/>.</summary>
         public double Share { get; private set; }
@@ -121,7 +121,7 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
         /// <summary>Adds the selected <see cref="Waiting"/> to the origin's usage.</summary>
         public void Charge()
         {
-            _usage = _usage.Plus(Waiting.Segment);
+            _usage = _usage.Plus(Waiting.Batch);
             KeepClient();
         }
 
@@ -146,7 +146,7 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
         private bool MoveTo(Cursor cursor)
         {
             _current = cursor;
-            Share = selection.ShareOf(_usage.Plus(Waiting.Segment));
+            Share = selection.ShareOf(_usage.Plus(Waiting.Batch));
             return true;
         }
 
@@ -159,7 +159,7 @@ internal sealed class BlockSelection(long number, IReadOnlySet<SegmentKey> taken
         private Cursor SkipTaken(Cursor cursor)
         {
             while (cursor.Next is { } next && selection.IsTaken(next.Value))
-                cursor = new Cursor(next.Next, cursor.Before.Plus(next.Value.Segment));
+                cursor = new Cursor(next.Next, cursor.Before.Plus(next.Value.Batch));
             return cursor;
         }
     }

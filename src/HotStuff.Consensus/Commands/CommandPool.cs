@@ -46,19 +46,19 @@ internal sealed class CommandPool(
     public void OnCommands(ReplicaEvent.CommandsArrived arrived)
     {
         mempool.Now = Lanes?.Now ?? default;
-        var added = ImmutableArray.CreateBuilder<CommandSegment>();
-        var refused = ImmutableArray.CreateBuilder<CommandSegment>();
-        foreach (var segment in arrived.Segments)
+        var added = ImmutableArray.CreateBuilder<CommandBatch>();
+        var refused = ImmutableArray.CreateBuilder<CommandBatch>();
+        foreach (var batch in arrived.Batches)
         {
-            var isNew = !arrived.PassedOn && !mempool.IsOwn(segment.Key);
-            if (!Take(segment, arrived))
+            var isNew = !arrived.IsForwarded && !mempool.IsOwn(batch.Key);
+            if (!Take(batch, arrived))
             {
-                refused.Add(segment);
+                refused.Add(batch);
             }
             // Forward only a batch that is new, so that a client that repeats or re-signs a batch causes no traffic.
-            else if (isNew && mempool.FindOwn(segment.Key) is { } waiting)
+            else if (isNew && mempool.FindOwn(batch.Key) is { } waiting)
             {
-                added.Add(waiting.Segment);
+                added.Add(waiting.Batch);
                 Lanes?.Offer(waiting, arrived.IsRetry);
             }
         }
@@ -66,18 +66,18 @@ internal sealed class CommandPool(
         if (refused.Count > 0)
         {
             outbox.Refuse(Refusal.OverBound, setup.Self, pacemaker.View);
-            if (!arrived.PassedOn)
+            if (!arrived.IsForwarded)
                 outbox.Add(new Effect.RefuseCommands(refused.ToImmutable()));
         }
 
         if (added.Count > 0 && leadership.NextProposer != setup.Self)
             forwarding.Forward(leadership.NextProposer, added.ToImmutable());
         // Start the forwarding timer, unless the commands came from an unnamed peer. Those were broadcast, so the leaders have them.
-        if (!mempool.IsEmpty && (!arrived.PassedOn || arrived.ForwardedBy is not null))
+        if (!mempool.IsEmpty && (!arrived.IsForwarded || arrived.ForwardedBy is not null))
             forwarding.EnsureTimer();
     }
 
-    public ImmutableArray<CommandSegment> Pick(Block parent)
+    public ImmutableArray<CommandBatch> Pick(Block parent)
     {
         AwaitsLanes = false;
         if (tree.IsClosed(parent))
@@ -89,7 +89,7 @@ internal sealed class CommandPool(
         DropExpired(parent.Height.Next);
         return mempool.IsEmpty
             ? []
-            : mempool.Pick(tree.SegmentsUpTo(parent), setup.Options.OwnBlockCommands, setup.Options.OwnBlockBytes, Proposals, Admission());
+            : mempool.Pick(tree.BatchesUpTo(parent), setup.Options.OwnBlockCommands, setup.Options.OwnBlockBytes, Proposals, Admission());
     }
 
     public void NoteProposed() => Proposals++;
@@ -139,32 +139,32 @@ internal sealed class CommandPool(
         forwarding.ForwardOverdue(leadership.NextProposer, safety.HighQc.Block, Proposals);
     }
 
-    private bool Take(CommandSegment segment, ReplicaEvent.CommandsArrived arrived)
+    private bool Take(CommandBatch batch, ReplicaEvent.CommandsArrived arrived)
     {
         // A replica that is not a validator takes no commands: it sees no commits, and would forward them forever.
-        if (!FitsBlock(segment) || !setup.IsValidator)
+        if (!FitsBlock(batch) || !setup.IsValidator)
             return false;
-        return EpochChange.IsChange(segment) ? Change.Take(segment, arrived.PassedOn, arrived.ForwardedBy) : AddToMempool(segment, arrived);
+        return EpochChange.IsChange(batch) ? Change.Take(batch, arrived.IsForwarded, arrived.ForwardedBy) : AddToMempool(batch, arrived);
     }
 
     // Rejects the batches of a peer that is no longer a validator, since it has no share of the mempool or of blocks.
-    private bool AddToMempool(CommandSegment segment, ReplicaEvent.CommandsArrived arrived) => arrived.ForwardedBy is { } peer
-        ? setup.Committee.Contains(peer) && mempool.Add(segment, peer)
-        : mempool.Add(segment, own: !arrived.PassedOn);
+    private bool AddToMempool(CommandBatch batch, ReplicaEvent.CommandsArrived arrived) => arrived.ForwardedBy is { } peer
+        ? setup.Committee.Contains(peer) && mempool.Add(batch, peer)
+        : mempool.Add(batch, own: !arrived.IsForwarded);
 
     // A batch that fits into no block is rejected, because it would stay pending and keep the cluster from going idle.
-    private bool FitsBlock(CommandSegment segment) =>
-        segment.Count <= setup.Options.Limits.MaxBlockCommands
-        && segment.Encoded.Length <= setup.Options.Limits.MaxBlockBytes
-        && !HasOversizedCommand(segment);
+    private bool FitsBlock(CommandBatch batch) =>
+        batch.Count <= setup.Options.Limits.MaxBlockCommands
+        && batch.Encoded.Length <= setup.Options.Limits.MaxBlockBytes
+        && !HasOversizedCommand(batch);
 
     // A command that was accepted under another epoch's limits may be too long for this epoch.
-    private bool HasOversizedCommand(CommandSegment segment)
+    private bool HasOversizedCommand(CommandBatch batch)
     {
         var allowed = setup.Options.Limits.MaxCommandBytes;
-        if (segment.Encoded.Length <= allowed)
+        if (batch.Encoded.Length <= allowed)
             return false;
-        foreach (var command in segment)
+        foreach (var command in batch)
         {
             if (command.Length > allowed)
                 return true;
@@ -173,7 +173,7 @@ internal sealed class CommandPool(
         return false;
     }
 
-    private Func<WaitingSegment, CommandSegment?>? Admission() => Lanes?.Router.Admission() is not { } admit ? null : waiting =>
+    private Func<WaitingBatch, CommandBatch?>? Admission() => Lanes?.Router.Admission() is not { } admit ? null : waiting =>
     {
         var admitted = admit(waiting);
         AwaitsLanes |= admitted is null;

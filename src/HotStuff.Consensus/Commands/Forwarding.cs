@@ -42,12 +42,12 @@ internal sealed class Forwarding(
     /// <remarks>
     /// A view is already long enough for a leader to send one block. A higher limit would let a client's backlog saturate a slow link.
     /// </remarks>
-    public void Forward(ReplicaId peer, ImmutableArray<CommandSegment> segments, bool isOverdue = false)
+    public void Forward(ReplicaId peer, ImmutableArray<CommandBatch> batches, bool isOverdue = false)
     {
         if (_forwardedIn != pacemaker.View)
             _forwarded.Clear();
         _forwardedIn = pacemaker.View;
-        var due = segments.RemoveAll(segment => !IsDue(CopiesOf(segment), peer));
+        var due = batches.RemoveAll(batch => !IsDue(CopiesOf(batch), peer));
         var needed = Lanes?.Router.StillNeeded(peer, due) ?? due;
         var bytes = _forwarded.GetValueOrDefault(peer);
         var count = 0;
@@ -61,7 +61,7 @@ internal sealed class Forwarding(
     }
 
     /// <summary>Sends a peer an epoch change, which is not in the mempool and not subject to its limits.</summary>
-    public void ForwardChange(ReplicaId peer, CommandSegment change, SentCopies copies)
+    public void ForwardChange(ReplicaId peer, CommandBatch change, SentCopies copies)
     {
         if (IsDue(copies, peer))
             Send(peer, [change], [copies], isBulk: false);
@@ -89,7 +89,7 @@ internal sealed class Forwarding(
     /// </summary>
     public void ForwardWaiting(ReplicaId leader, Block tip, long proposals)
     {
-        var taken = tree.SegmentsUpTo(tip);
+        var taken = tree.BatchesUpTo(tip);
         var waiting = mempool.PickOwn(taken, options.OwnBlockCommands, options.OwnBlockBytes);
         if (waiting.IsEmpty)
             waiting = mempool.Pick(taken, options.OwnBlockCommands, options.OwnBlockBytes, proposals);
@@ -102,7 +102,7 @@ internal sealed class Forwarding(
         if (_timerRuns)
             return;
         _timerRuns = true;
-        outbox.StartTimer(TimerKind.PassOn, pacemaker.Timeout / TicksInTimeout);
+        outbox.StartTimer(TimerKind.Forward, pacemaker.Timeout / TicksInTimeout);
     }
 
     public void NoteTimerExpired()
@@ -128,7 +128,7 @@ internal sealed class Forwarding(
         var overdue = mempool.Overdue(options.Limits.MaxBlockCommands, options.Limits.MaxBlockBytes);
         if (!overdue.IsEmpty)
         {
-            foreach (var replica in committee.Members.Where(replica => replica != self))
+            foreach (var replica in committee.Validators.Where(replica => replica != self))
                 Forward(replica, overdue, isOverdue: true);
         }
         else if (mempool is { IsEmpty: false, OwnCommands: 0 }
@@ -145,13 +145,13 @@ internal sealed class Forwarding(
             EnsureTimer();
     }
 
-    private SentCopies CopiesOf(CommandSegment pending) => mempool.Find(pending.Key)!.Forwarded;
+    private SentCopies CopiesOf(CommandBatch pending) => mempool.Find(pending.Key)!.Forwarded;
 
     private bool IsDue(SentCopies copies, ReplicaId peer) =>
         copies.To(peer) is not { } last || (_ticks >= last.DueTick && Queues.HasSent(peer, last.QueuedBy));
 
     /// <summary>Only first copies may go ahead of votes. Others are dropped from the send queue once their batches are committed.</summary>
-    private void Send(ReplicaId peer, ImmutableArray<CommandSegment> segments, SentCopies[] copies, bool isBulk)
+    private void Send(ReplicaId peer, ImmutableArray<CommandBatch> batches, SentCopies[] copies, bool isBulk)
     {
         // The ticks themselves slow down when the view timeout backs off.
         var maxPause = Math.Max(FirstPause, (int)(MaxPause * options.Pacemaker.BaseTimeout / pacemaker.Timeout));
@@ -163,17 +163,17 @@ internal sealed class Forwarding(
             isBulk |= last is not null;
         }
 
-        outbox.Add(new Effect.PassOn(peer, segments) { IsObsolete = isBulk ? () => copies.All(ofBatch => ofBatch.IsObsolete) : null });
+        outbox.Add(new Effect.Forward(peer, batches) { IsObsolete = isBulk ? () => copies.All(ofBatch => ofBatch.IsObsolete) : null });
     }
 
-    private ImmutableArray<CommandSegment> PickOwnThatFitted(Block block)
+    private ImmutableArray<CommandBatch> PickOwnThatFitted(Block block)
     {
         var room = options.OwnBlockCommands - block.CommandCount;
-        var bytes = options.OwnBlockBytes - block.Segments.Sum(segment => segment.Encoded.Length);
-        var taken = tree.SegmentsUpTo(block);
+        var bytes = options.OwnBlockBytes - block.Batches.Sum(batch => batch.Encoded.Length);
+        var taken = tree.BatchesUpTo(block);
         if (room <= 0 || bytes <= 0)
         {
-            return block.Segments.Any(segment => mempool.IsOwn(segment.Key))
+            return block.Batches.Any(batch => mempool.IsOwn(batch.Key))
                 ? []
                 : mempool.PickOwn(taken, options.OwnBlockCommands / committee.Size, options.OwnBlockBytes / committee.Size);
         }

@@ -15,17 +15,17 @@ internal sealed class Mempool
     // would favour origins whose batches fill a block.
     private const int ProposalsToPrecedence = 4;
 
-    private static readonly Comparer<WaitingSegment> ByExpiry = Comparer<WaitingSegment>.Create((one, other) =>
-        (one.Segment.ValidUntil.Number, one.Serial).CompareTo((other.Segment.ValidUntil.Number, other.Serial)));
+    private static readonly Comparer<WaitingBatch> ByExpiry = Comparer<WaitingBatch>.Create((one, other) =>
+        (one.Batch.ValidUntil.Number, one.Serial).CompareTo((other.Batch.ValidUntil.Number, other.Serial)));
 
     private readonly MempoolBounds _bounds;
     private readonly OriginQueue _own;
     private readonly List<OriginQueue> _queues = [];
     private readonly Dictionary<ReplicaId, OriginQueue> _byPeer = [];
-    private readonly Dictionary<SegmentKey, PendingBatch> _byKey = [];
-    private readonly SortedSet<WaitingSegment> _byExpiry = new(ByExpiry);
-    private readonly HashSet<SegmentKey> _committed = [];
-    private readonly Queue<SegmentKey> _committedOrder = new();
+    private readonly Dictionary<BatchKey, PendingBatch> _byKey = [];
+    private readonly SortedSet<WaitingBatch> _byExpiry = new(ByExpiry);
+    private readonly HashSet<BatchKey> _committed = [];
+    private readonly Queue<BatchKey> _committedOrder = new();
     private OriginQueue? _unnamed;
     private long _copies;
     private long _selections;
@@ -63,26 +63,26 @@ internal sealed class Mempool
     public bool IsEmpty => _byKey.Count == 0;
 
     /// <summary>The oldest pending batch; null if there is none.</summary>
-    internal SegmentKey? Oldest =>
-        _queues.Select(queue => queue.ByArrival.FirstOrDefault()).OfType<WaitingSegment>().MinBy(first => first.Serial)?.Segment.Key;
+    internal BatchKey? Oldest =>
+        _queues.Select(queue => queue.ByArrival.FirstOrDefault()).OfType<WaitingBatch>().MinBy(first => first.Serial)?.Batch.Key;
 
     /// <summary>The arrival time of the batches that are added next.</summary>
     internal TimeSpan Now { get; set; }
 
     /// <summary>Called for each copy that is removed.</summary>
-    internal Action<WaitingSegment>? Removed { get; set; }
+    internal Action<WaitingBatch>? Removed { get; set; }
 
     /// <summary>Decides last whether a peer's batch is added, so it sees no duplicates; null to add all.</summary>
-    internal Func<ReplicaId, CommandSegment, bool>? AcceptsFromPeer { get; set; }
+    internal Func<ReplicaId, CommandBatch, bool>? AcceptsFromPeer { get; set; }
 
     /// <summary>Adds a batch to the local queue if <paramref name="own"/>, otherwise to one shared peer queue.</summary>
-    public bool Add(CommandSegment segment, bool own) => Add(segment, own ? _own : _unnamed ??= NewPeerQueue(null));
+    public bool Add(CommandBatch batch, bool own) => Add(batch, own ? _own : _unnamed ??= NewPeerQueue(null));
 
     /// <summary>
     /// Adds a batch; false if its queue is full. Ignores duplicates and recently committed batches. <paramref name="forwardedBy"/> is null
     /// for local batches, which this replica must disseminate (<see cref="Overdue"/>).
     /// </summary>
-    public bool Add(CommandSegment segment, ReplicaId? forwardedBy) => Add(segment, forwardedBy is { } peer ? QueueOf(peer) : _own);
+    public bool Add(CommandBatch batch, ReplicaId? forwardedBy) => Add(batch, forwardedBy is { } peer ? QueueOf(peer) : _own);
 
     /// <summary>
     /// Selects each client's oldest batches in fair shares, without removing them. The first batch is selected even if it exceeds
@@ -93,11 +93,11 @@ internal sealed class Mempool
     /// <paramref name="turn"/> is the number of blocks that this replica has proposed. In every fourth block one origin picks first. The
     /// origins rotate in that role, so that an origin with large batches does not starve.
     /// </remarks>
-    public ImmutableArray<CommandSegment> Pick(IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes, long turn) =>
+    public ImmutableArray<CommandBatch> Pick(IReadOnlySet<BatchKey> taken, int maxCommands, int maxBytes, long turn) =>
         Pick(taken, maxCommands, maxBytes, turn, admit: null);
 
-    internal ImmutableArray<CommandSegment> Pick(
-        IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes, long proposals, Func<WaitingSegment, CommandSegment?>? admit)
+    internal ImmutableArray<CommandBatch> Pick(
+        IReadOnlySet<BatchKey> taken, int maxCommands, int maxBytes, long proposals, Func<WaitingBatch, CommandBatch?>? admit)
     {
         if (proposals != _proposals)
         {
@@ -116,11 +116,11 @@ internal sealed class Mempool
     }
 
     /// <summary>Selects batches without advancing the rotation of the queues.</summary>
-    public ImmutableArray<CommandSegment> Pick(IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes) =>
+    public ImmutableArray<CommandBatch> Pick(IReadOnlySet<BatchKey> taken, int maxCommands, int maxBytes) =>
         Pick(taken, maxCommands, maxBytes, _proposals);
 
     /// <summary>Selects each local client's oldest batches that fit, except <paramref name="taken"/>.</summary>
-    public ImmutableArray<CommandSegment> PickOwn(IReadOnlySet<SegmentKey> taken, int maxCommands, int maxBytes)
+    public ImmutableArray<CommandBatch> PickOwn(IReadOnlySet<BatchKey> taken, int maxCommands, int maxBytes)
     {
         var selection = new BlockSelection(++_selections, taken, maxCommands, maxBytes);
         selection.Add(_own);
@@ -128,32 +128,32 @@ internal sealed class Mempool
     }
 
     /// <summary>Whether a pending batch is local.</summary>
-    public bool IsOwn(SegmentKey key) => FindOwn(key) is not null;
+    public bool IsOwn(BatchKey key) => FindOwn(key) is not null;
 
-    internal WaitingSegment? FindOwn(SegmentKey key) => Find(key)?.CopyIn(_own);
+    internal WaitingBatch? FindOwn(BatchKey key) => Find(key)?.CopyIn(_own);
 
-    internal PendingBatch? Find(SegmentKey key) => _byKey.GetValueOrDefault(key);
+    internal PendingBatch? Find(BatchKey key) => _byKey.GetValueOrDefault(key);
 
     /// <summary>Removes a committed block's commands.</summary>
     public void Remove(Block committed)
     {
-        foreach (var segment in committed.Segments)
+        foreach (var batch in committed.Batches)
         {
-            Remove(segment.Key);
-            if (_committed.Add(segment.Key))
-                _committedOrder.Enqueue(segment.Key);
+            Remove(batch.Key);
+            if (_committed.Add(batch.Key))
+                _committedOrder.Enqueue(batch.Key);
             if (_committedOrder.Count > RememberedCommits)
                 _committed.Remove(_committedOrder.Dequeue());
         }
     }
 
     /// <summary>Whether a batch is among the last committed ones.</summary>
-    internal bool WasCommitted(SegmentKey key) => _committed.Contains(key);
+    internal bool WasCommitted(BatchKey key) => _committed.Contains(key);
 
     /// <summary>Empties the mempool and returns the local batches.</summary>
-    internal ImmutableArray<CommandSegment> Clear()
+    internal ImmutableArray<CommandBatch> Clear()
     {
-        var own = _own.ByArrival.Select(waiting => waiting.Segment).ToImmutableArray();
+        var own = _own.ByArrival.Select(waiting => waiting.Batch).ToImmutableArray();
         foreach (var key in _byKey.Keys.ToList())
             Remove(key);
         return own;
@@ -163,14 +163,14 @@ internal sealed class Mempool
     /// <remarks>
     /// Each copy expires separately, since a client can sign different commands with different expiries under one batch key.
     /// </remarks>
-    internal ImmutableArray<CommandSegment> TakeExpired(Height height)
+    internal ImmutableArray<CommandBatch> TakeExpired(Height height)
     {
-        List<CommandSegment>? own = null;
-        while (_byExpiry.Min is { } first && first.Segment.ValidUntil < height)
+        List<CommandBatch>? own = null;
+        while (_byExpiry.Min is { } first && first.Batch.ValidUntil < height)
         {
             Remove(first);
             if (first.Queue == _own)
-                (own ??= []).Add(first.Segment);
+                (own ??= []).Add(first.Batch);
         }
 
         return own is null ? [] : [.. own];
@@ -181,25 +181,25 @@ internal sealed class Mempool
     /// worth, which starts the view timers of all peers without flooding them. Messages can be lost, so a batch is returned again, at most
     /// every second call.
     /// </summary>
-    public ImmutableArray<CommandSegment> Overdue(int maxCommands, int maxBytes)
+    public ImmutableArray<CommandBatch> Overdue(int maxCommands, int maxBytes)
     {
-        var overdue = ImmutableArray.CreateBuilder<CommandSegment>();
+        var overdue = ImmutableArray.CreateBuilder<CommandBatch>();
         var isFull = false;
         foreach (var waiting in _own.ByArrival)
         {
-            var segment = waiting.Segment;
+            var batch = waiting.Batch;
             if (!waiting.WaitedBefore || isFull)
             {
                 waiting.WaitedBefore = true;
                 continue;
             }
 
-            maxCommands -= segment.Count;
-            maxBytes -= segment.Encoded.Length;
+            maxCommands -= batch.Count;
+            maxBytes -= batch.Encoded.Length;
             isFull = overdue.Count > 0 && (maxCommands < 0 || maxBytes < 0);
             if (isFull)
                 continue;
-            overdue.Add(segment);
+            overdue.Add(batch);
             waiting.WaitedBefore = false;
         }
 
@@ -208,70 +208,70 @@ internal sealed class Mempool
 
     private static bool HasPrecedence(long proposals) => proposals % ProposalsToPrecedence == ProposalsToPrecedence - 1;
 
-    private bool Add(CommandSegment segment, OriginQueue queue)
+    private bool Add(CommandBatch batch, OriginQueue queue)
     {
-        if (_committed.Contains(segment.Key))
+        if (_committed.Contains(batch.Key))
             return true;
-        var batch = Find(segment.Key);
-        if (batch is not null)
-            segment = Renew(batch, segment);
-        if (batch?.CopyIn(queue) is not null)
+        var pending = Find(batch.Key);
+        if (pending is not null)
+            batch = Renew(pending, batch);
+        if (pending?.CopyIn(queue) is not null)
             return true;
-        if (!queue.HasCapacityFor(segment) || (queue == _own && !queue.IsWithinShare(segment)))
+        if (!queue.HasCapacityFor(batch) || (queue == _own && !queue.IsWithinShare(batch)))
             return false;
-        if (queue.Peer is { } peer && AcceptsFromPeer?.Invoke(peer, segment) == false)
+        if (queue.Peer is { } peer && AcceptsFromPeer?.Invoke(peer, batch) == false)
             return false;
 
-        if (batch is null)
+        if (pending is null)
         {
-            batch = new PendingBatch(Now);
-            _byKey.Add(segment.Key, batch);
-            Commands += segment.Count;
+            pending = new PendingBatch(Now);
+            _byKey.Add(batch.Key, pending);
+            Commands += batch.Count;
         }
 
-        var copy = new WaitingSegment(batch, queue, segment) { Serial = ++_copies };
-        batch.Copies.Add(copy);
+        var copy = new WaitingBatch(pending, queue, batch) { Serial = ++_copies };
+        pending.Copies.Add(copy);
         queue.Add(copy);
         _byExpiry.Add(copy);
-        Bytes += segment.Encoded.Length;
+        Bytes += batch.Encoded.Length;
         return true;
     }
 
     /// <summary>Gives all copies of these commands the signature that expires last, and returns the batch with that signature.</summary>
-    private CommandSegment Renew(PendingBatch batch, CommandSegment segment)
+    private CommandBatch Renew(PendingBatch pending, CommandBatch batch)
     {
-        foreach (var copy in batch.Copies)
+        foreach (var copy in pending.Copies)
         {
-            if (copy.Segment.ValidUntil == segment.ValidUntil || !copy.Segment.HasSameCommands(segment))
+            if (copy.Batch.ValidUntil == batch.ValidUntil || !copy.Batch.HasSameCommands(batch))
                 continue;
-            if (copy.Segment.ValidUntil > segment.ValidUntil)
-                return copy.Segment;
+            if (copy.Batch.ValidUntil > batch.ValidUntil)
+                return copy.Batch;
             _byExpiry.Remove(copy);
-            copy.Segment = segment;
+            copy.Batch = batch;
             _byExpiry.Add(copy);
         }
 
-        return segment;
+        return batch;
     }
 
-    private void Remove(SegmentKey key)
+    private void Remove(BatchKey key)
     {
         var copies = Find(key)?.Copies;
         while (copies is [.., var last])
             Remove(last);
     }
 
-    private void Remove(WaitingSegment copy)
+    private void Remove(WaitingBatch copy)
     {
         copy.Queue.Remove(copy);
-        copy.Batch.Copies.Remove(copy);
+        copy.Pending.Copies.Remove(copy);
         _byExpiry.Remove(copy);
-        Bytes -= copy.Segment.Encoded.Length;
-        if (copy.Batch.Copies.Count == 0)
+        Bytes -= copy.Batch.Encoded.Length;
+        if (copy.Pending.Copies.Count == 0)
         {
-            _byKey.Remove(copy.Segment.Key);
-            Commands -= copy.Segment.Count;
-            copy.Batch.Forwarded.IsObsolete = true;
+            _byKey.Remove(copy.Batch.Key);
+            Commands -= copy.Batch.Count;
+            copy.Pending.Forwarded.IsObsolete = true;
         }
 
         Removed?.Invoke(copy);

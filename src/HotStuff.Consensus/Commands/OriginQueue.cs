@@ -10,7 +10,7 @@ internal sealed class OriginQueue(int maxCommands, long maxBytes)
 
     private readonly Dictionary<ClientId, LinkedListNode<ClientQueue>> _byClient = [];
     private readonly LinkedList<ClientQueue> _clients = [];
-    private readonly LinkedList<WaitingSegment> _byArrival = [];
+    private readonly LinkedList<WaitingBatch> _byArrival = [];
 
     /// <summary>The peer that sent the batches; null for local clients and unnamed peers.</summary>
     public ReplicaId? Peer { get; init; }
@@ -23,40 +23,40 @@ internal sealed class OriginQueue(int maxCommands, long maxBytes)
     public LinkedListNode<ClientQueue>? FirstClient => _clients.First;
 
     /// <summary>The batches of all clients, oldest first.</summary>
-    public IEnumerable<WaitingSegment> ByArrival => _byArrival;
+    public IEnumerable<WaitingBatch> ByArrival => _byArrival;
 
     /// <summary>Whether the batch leaves room for other clients. A client with no other pending batch may use all free space.</summary>
-    public bool IsWithinShare(CommandSegment segment) =>
-        _byClient.GetValueOrDefault(segment.Client)?.Value is not { } client
-        || (client.Commands / HeldPerFree <= maxCommands - Commands - segment.Count
-            && client.Bytes / HeldPerFree <= maxBytes - Bytes - segment.Encoded.Length);
+    public bool IsWithinShare(CommandBatch batch) =>
+        _byClient.GetValueOrDefault(batch.Client)?.Value is not { } client
+        || (client.Commands / HeldPerFree <= maxCommands - Commands - batch.Count
+            && client.Bytes / HeldPerFree <= maxBytes - Bytes - batch.Encoded.Length);
 
-    public bool HasCapacityFor(CommandSegment segment) =>
-        Commands + segment.Count <= maxCommands && Bytes + segment.Encoded.Length <= maxBytes;
+    public bool HasCapacityFor(CommandBatch batch) =>
+        Commands + batch.Count <= maxCommands && Bytes + batch.Encoded.Length <= maxBytes;
 
-    public void Add(WaitingSegment waiting)
+    public void Add(WaitingBatch waiting)
     {
-        var segment = waiting.Segment;
-        if (!_byClient.TryGetValue(segment.Client, out var client))
-            _byClient.Add(segment.Client, client = _clients.AddLast(new ClientQueue()));
+        var batch = waiting.Batch;
+        if (!_byClient.TryGetValue(batch.Client, out var client))
+            _byClient.Add(batch.Client, client = _clients.AddLast(new ClientQueue()));
         waiting.Client = client.Value;
         client.Value.Batches.AddLast(waiting.InClient);
         _byArrival.AddLast(waiting.InOrigin);
-        Count(client.Value, segment.Count, segment.Encoded.Length);
+        Count(client.Value, batch.Count, batch.Encoded.Length);
     }
 
-    public void Remove(WaitingSegment waiting)
+    public void Remove(WaitingBatch waiting)
     {
-        var segment = waiting.Segment;
-        var client = _byClient[segment.Client];
+        var batch = waiting.Batch;
+        var client = _byClient[batch.Client];
         client.Value.Batches.Remove(waiting.InClient);
         _byArrival.Remove(waiting.InOrigin);
-        Count(client.Value, -segment.Count, -segment.Encoded.Length);
+        Count(client.Value, -batch.Count, -batch.Encoded.Length);
         _clients.Remove(client);
         if (client.Value.Batches.Count > 0)
             _clients.AddLast(client);
         else
-            _byClient.Remove(segment.Client);
+            _byClient.Remove(batch.Client);
     }
 
     private void Count(ClientQueue client, int commands, int bytes)
@@ -71,12 +71,12 @@ internal sealed class OriginQueue(int maxCommands, long maxBytes)
 /// <summary>One client's batches at one origin, oldest first.</summary>
 internal sealed class ClientQueue
 {
-    public LinkedList<WaitingSegment> Batches { get; } = [];
+    public LinkedList<WaitingBatch> Batches { get; } = [];
 
     public int Commands { get; set; }
 
     public long Bytes { get; set; }
 
-    /// <summary>The <see cref="WaitingSegment.LanePosition"/> at which the client's last queued batch ends.</summary>
+    /// <summary>The <see cref="WaitingBatch.LanePosition"/> at which the client's last queued batch ends.</summary>
     public long NextLanePosition { get; set; }
 }

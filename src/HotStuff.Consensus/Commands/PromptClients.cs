@@ -30,14 +30,14 @@ internal sealed class PromptClients(int maxBatches)
                 _recent.Remove(client);
         }
 
-        if (committed.Segments.Count > maxBatches)
+        if (committed.Batches.Count > maxBatches)
             return;
-        foreach (var segment in committed.Segments)
+        foreach (var batch in committed.Batches)
         {
-            if (!_recent.TryGetValue(segment.Client, out var last))
-                _recent[segment.Client] = (_height, 0);
+            if (!_recent.TryGetValue(batch.Client, out var last))
+                _recent[batch.Client] = (_height, 0);
             else if (last.Height != _height)
-                _recent[segment.Client] = (_height, Math.Min(last.Returns + 1, MinReturns));
+                _recent[batch.Client] = (_height, Math.Min(last.Returns + 1, MinReturns));
         }
     }
 }

@@ -29,7 +29,7 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
 
     /// <summary>Decides which batches may be in the next block, and with which signature.</summary>
     /// <remarks>A batch in a lane waits until a quorum has received it. Otherwise votes would wait for the slowest link.</remarks>
-    public Func<WaitingSegment, CommandSegment?> Admission()
+    public Func<WaitingBatch, CommandBatch?> Admission()
     {
         var held = lanes.IsEmpty ? [] : marks.OfQuorum();
         var (stalledBytes, wholeBytes) = (0L, 0L);
@@ -37,14 +37,14 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
         {
             // Propose whichever signed copy of the batch a quorum has received. Otherwise a client that keeps re-signing a batch could keep
             // it ahead of the watermarks.
-            if (lanes.Find(waiting.Segment).FirstOrDefault(entry => entry.Number <= held[entry.Lane.Position]) is { } confirmed)
-                return confirmed.Segment;
+            if (lanes.Find(waiting.Batch).FirstOrDefault(entry => entry.Number <= held[entry.Lane.Position]) is { } confirmed)
+                return confirmed.Batch;
             var route = RouteOf(waiting);
             if (route == Route.InFlight || (route == Route.Stalled && context.IsLarge(stalledBytes)) || context.MayDelayView(wholeBytes))
                 return null;
-            wholeBytes += waiting.Segment.Encoded.Length;
-            stalledBytes += route == Route.Stalled ? waiting.Segment.Encoded.Length : 0;
-            return waiting.Segment;
+            wholeBytes += waiting.Batch.Encoded.Length;
+            stalledBytes += route == Route.Stalled ? waiting.Batch.Encoded.Length : 0;
+            return waiting.Batch;
         };
     }
 
@@ -53,22 +53,22 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
     /// If the batches that are in no lane are large in total, they are rate-limited like stalled ones. Such batches pile up in a lagging
     /// replica, and forwarding them all would delay its requests for blocks.
     /// </remarks>
-    public ImmutableArray<CommandSegment> StillNeeded(ReplicaId peer, ImmutableArray<CommandSegment> segments)
+    public ImmutableArray<CommandBatch> StillNeeded(ReplicaId peer, ImmutableArray<CommandBatch> batches)
     {
         if (context.LinkTo(peer) == PeerLanes.Whole)
-            return segments;
-        var routed = segments.Select(segment => (Segment: segment, Route: RouteOf(segment.Key))).ToList();
-        var areFew = !context.IsLarge(routed.Sum(one => one.Route == Route.Direct ? one.Segment.Encoded.Length : 0L));
+            return batches;
+        var routed = batches.Select(batch => (Batch: batch, Route: RouteOf(batch.Key))).ToList();
+        var areFew = !context.IsLarge(routed.Sum(one => one.Route == Route.Direct ? one.Batch.Encoded.Length : 0L));
         var mayRepeat = context.Now >= _nextRepeat.GetValueOrDefault(peer) && !sender.IsSending && context.Queues.To(peer).Bytes == 0;
-        var needed = ImmutableArray.CreateBuilder<CommandSegment>();
+        var needed = ImmutableArray.CreateBuilder<CommandBatch>();
         var repeated = 0L;
-        foreach (var (segment, route) in routed)
+        foreach (var (batch, route) in routed)
         {
             var isFree = route == Route.Direct && areFew;
             if (!isFree && (route == Route.InFlight || !mayRepeat || context.IsLarge(repeated)))
                 continue;
-            needed.Add(segment);
-            repeated += isFree ? 0 : segment.Encoded.Length;
+            needed.Add(batch);
+            repeated += isFree ? 0 : batch.Encoded.Length;
         }
 
         if (repeated > 0)
@@ -76,23 +76,23 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
         return needed.ToImmutable();
     }
 
-    private Route RouteOf(SegmentKey key) =>
+    private Route RouteOf(BatchKey key) =>
         (mempool.FindOwn(key) ?? mempool.Find(key)?.Copies[0]) is { } waiting ? RouteOf(waiting) : Route.Direct;
 
     /// <summary>
     /// Decides how a pending copy reaches the other replicas. Unless it is a client's retry, the copy waits only for the lane of its
     /// origin. Otherwise any replica could delay any batch that it has seen, by putting it into its own lane.
     /// </summary>
-    private Route RouteOf(WaitingSegment waiting)
+    private Route RouteOf(WaitingBatch waiting)
     {
         if (sender.IsHeld(waiting))
             return Route.InFlight;
-        var since = waiting.Batch.Disseminated ?? waiting.Batch.Arrived;
+        var since = waiting.Pending.Disseminated ?? waiting.Pending.Arrived;
         if (waiting.Delivery == Delivery.Queued)
             return IsMoving(waiting, sender.Lane, long.MaxValue, since) ? Route.InFlight : Route.Stalled;
         var origin = context.Committee.PositionOf(waiting.Queue.Peer ?? context.Self);
         var route = Route.Direct;
-        foreach (var entry in lanes.Find(waiting.Segment))
+        foreach (var entry in lanes.Find(waiting.Batch))
         {
             if (waiting.Delivery != Delivery.Retry && entry.Lane.Position != origin)
                 continue;
@@ -107,14 +107,14 @@ internal sealed class BatchRouter(LaneContext context, Lanes lanes, LaneSender s
     /// <summary>
     /// Whether the lane has not yet had enough time to deliver the batch, or its earlier batches are still being committed.
     /// </summary>
-    private bool IsMoving(WaitingSegment waiting, Lane lane, long number, TimeSpan since)
+    private bool IsMoving(WaitingBatch waiting, Lane lane, long number, TimeSpan since)
     {
-        if (lane == sender.Lane && sender.IsSending && waiting.Batch.Disseminated is null)
+        if (lane == sender.Lane && sender.IsSending && waiting.Pending.Disseminated is null)
             return true;
         var waited = context.Now - since;
         var backlog = lane.Bytes + (lane == sender.Lane ? sender.QueuedBytes : 0);
         // A proxy can hide full links, so a batch that is too large for a proposal always gets the time of a narrow one.
-        var onLink = context.MayDelayView(waiting.Segment.Encoded.Length) ? context.MaxLinkTime(backlog) : context.LinkTime(backlog);
+        var onLink = context.MayDelayView(waiting.Batch.Encoded.Length) ? context.MaxLinkTime(backlog) : context.LinkTime(backlog);
         return waited < context.WaitFor(StallTimeouts, StallTimeouts * onLink)
             || (number > lane.Committed.Number && context.Now - lane.Committed.At < StallTimeouts * context.Timeout
                 && waited < LaneContext.MaxWaitTimeouts * context.Timeout);

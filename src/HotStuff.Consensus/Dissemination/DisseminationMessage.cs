@@ -21,13 +21,13 @@ internal abstract record DisseminationMessage
     /// <summary>Bytes of the encoding.</summary>
     public int Size => 1 + Layout.FieldBytes + Layout.Batches.Sum(batch => batch.Encoded.Length);
 
-    private (int FieldBytes, ImmutableArray<CommandSegment> Batches) Layout => this switch
+    private (int FieldBytes, ImmutableArray<CommandBatch> Batches) Layout => this switch
     {
-        LaneBatch batch => (8, [batch.Segment]),
+        LaneBatch batch => (8, [batch.Batch]),
         LaneWatermarks marks => (4 + (8 * marks.Numbers.Length), []),
         CompactProposal one => (12 + one.Header.Length + (LaneBytes * one.Lanes.Length) + (PlaceBytes * one.Order.Length), one.Whole),
         PartsRequest request => (Digest.Size + 4 + (4 * request.Positions.Length), []),
-        _ => (Digest.Size + 4 + (4 * ((Parts)this).Positions.Length), ((Parts)this).Segments),
+        _ => (Digest.Size + 4 + (4 * ((Parts)this).Positions.Length), ((Parts)this).Batches),
     };
 
     /// <summary>Decodes untrusted bytes; null if malformed. Batches are slices of the input.</summary>
@@ -55,11 +55,11 @@ internal abstract record DisseminationMessage
             Several(ref from, 4, limits.MaxBlockCommands, static (ref r) => r.Int32());
 
         // Malformed batches are left unread, so decoding the message fails.
-        ImmutableArray<CommandSegment> Batches(ref CanonicalReader from)
+        ImmutableArray<CommandBatch> Batches(ref CanonicalReader from)
         {
             if (from.Failed || from.Remaining > limits.MaxBlockBytes)
                 return [];
-            if (CommandSegment.TryReadAll(bytes[from.Position..], limits) is not { } all)
+            if (CommandBatch.TryReadAll(bytes[from.Position..], limits) is not { } all)
                 return [];
             from.Take(from.Remaining);
             return [.. all];
@@ -100,7 +100,7 @@ internal abstract record DisseminationMessage
 }
 
 /// <summary>The next batch of the sender's lane.</summary>
-internal sealed record LaneBatch(long Number, CommandSegment Segment) : DisseminationMessage
+internal sealed record LaneBatch(long Number, CommandBatch Batch) : DisseminationMessage
 {
     /// <summary>
     /// Sender only: whether the batch has been committed since it was queued. On a saturated link it would then only delay later batches.
@@ -147,7 +147,7 @@ internal readonly record struct BatchPlace(int Use, int Offset)
 
 /// <summary>A compact proposal: the block's encoding up to its payload, and references in place of batches.</summary>
 internal sealed record CompactProposal(
-    ReadOnlyMemory<byte> Header, ImmutableArray<LaneUse> Lanes, ImmutableArray<BatchPlace> Order, ImmutableArray<CommandSegment> Whole)
+    ReadOnlyMemory<byte> Header, ImmutableArray<LaneUse> Lanes, ImmutableArray<BatchPlace> Order, ImmutableArray<CommandBatch> Whole)
     : DisseminationMessage
 {
     /// <summary>Sent separately from the encoding, as for a full proposal.</summary>
@@ -189,7 +189,7 @@ internal sealed record PartsRequest(BlockId Block, ImmutableArray<int> Positions
 }
 
 /// <summary>Batches of a block, with their positions.</summary>
-internal sealed record Parts(BlockId Block, ImmutableArray<int> Positions, ImmutableArray<CommandSegment> Segments) : DisseminationMessage
+internal sealed record Parts(BlockId Block, ImmutableArray<int> Positions, ImmutableArray<CommandBatch> Batches) : DisseminationMessage
 {
     private protected override void WriteFields(ref CanonicalWriter writer) => Write(ref writer, DisseminationKind.Parts, Block, Positions);
 }

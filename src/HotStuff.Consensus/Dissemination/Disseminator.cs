@@ -67,12 +67,12 @@ internal sealed class Disseminator
     {
         _sender.TakeOver(earlier._sender);
         _smallBlocks = earlier._smallBlocks;
-        foreach (var member in _committee.Members.Where(earlier._committee.Contains))
+        foreach (var validator in _committee.Validators.Where(earlier._committee.Contains))
         {
-            var before = earlier._lanes.All[earlier._committee.PositionOf(member)];
-            var lane = _lanes.All[_committee.PositionOf(member)];
+            var before = earlier._lanes.All[earlier._committee.PositionOf(validator)];
+            var lane = _lanes.All[_committee.PositionOf(validator)];
             foreach (var entry in before.Entries.Values)
-                _lanes.Add(lane, entry.Number, entry.Segment, entry.Arrived);
+                _lanes.Add(lane, entry.Number, entry.Batch, entry.Arrived);
             lane.Last = before.Last;
             lane.Committed = before.Committed;
         }
@@ -80,15 +80,15 @@ internal sealed class Disseminator
 
     /// <summary>The batches of the peers' lanes, for the mempool of a new epoch.</summary>
     public IEnumerable<ReplicaEvent.CommandsArrived> OfPeers() =>
-        from member in _committee.Members
-        let entries = _lanes.All[_committee.PositionOf(member)].Entries.Values
-        where member != _context.Self && entries.Count > 0
-        select new ReplicaEvent.CommandsArrived([.. entries.Select(entry => entry.Segment)], PassedOn: true) { ForwardedBy = member };
+        from validator in _committee.Validators
+        let entries = _lanes.All[_committee.PositionOf(validator)].Entries.Values
+        where validator != _context.Self && entries.Count > 0
+        select new ReplicaEvent.CommandsArrived([.. entries.Select(entry => entry.Batch)], IsForwarded: true) { ForwardedBy = validator };
 
     /// <summary>Adds a local client's new batch to this replica's lane, while blocks or the local backlog are large.</summary>
-    public void Offer(WaitingSegment waiting, bool isRetry)
+    public void Offer(WaitingBatch waiting, bool isRetry)
     {
-        var entries = _lanes.Find(waiting.Segment).ToList();
+        var entries = _lanes.Find(waiting.Batch).ToList();
         // The batch is already in the lane, which was carried over from the previous epoch.
         if (entries.Exists(entry => entry.Lane == _sender.Lane))
             return;
@@ -108,12 +108,12 @@ internal sealed class Disseminator
         {
             // No proposal could refer to a higher number.
             case LaneBatch { Number: > 0 and <= Lane.MaxNumber } batch:
-                var entry = _lanes.Add(_lanes.All[position], batch.Number, batch.Segment, Now);
+                var entry = _lanes.Add(_lanes.All[position], batch.Number, batch.Batch, Now);
                 // The batch may have arrived in a block and been committed already. Drop it then, or the next epoch would treat it as
                 // pending, although no peer has it.
-                if (_mempool.WasCommitted(batch.Segment.Key))
+                if (_mempool.WasCommitted(batch.Batch.Key))
                     _lanes.Remove(entry);
-                _mempool.Find(batch.Segment.Key)?.Disseminated ??= Now;
+                _mempool.Find(batch.Batch.Key)?.Disseminated ??= Now;
                 Watermarks.Renew();
                 Watermarks.Acknowledge(from, entry);
                 break;
@@ -150,12 +150,12 @@ internal sealed class Disseminator
         Now - _committedAt < BatchRouter.StallTimeouts * _context.Timeout && _assembler.IsReceiving(isWanted);
 
     /// <summary>Whether these batches are large enough to delay votes, and so should be queued behind votes like lane traffic.</summary>
-    public bool IsBulk(ReplicaId peer, IEnumerable<CommandSegment> segments) =>
-        _context.IsLarge(segments.Sum(segment => (long)segment.Encoded.Length)) && _context.Reads(peer);
+    public bool IsBulk(ReplicaId peer, IEnumerable<CommandBatch> batches) =>
+        _context.IsLarge(batches.Sum(batch => (long)batch.Encoded.Length)) && _context.Reads(peer);
 
     public void OnCommitted(Block block)
     {
-        var payload = block.Segments.Sum(segment => (long)segment.Encoded.Length);
+        var payload = block.Batches.Sum(batch => (long)batch.Encoded.Length);
         // Each byte was sent n-1 times, by n links at best.
         _context.Speed.Add(payload * (_committee.Size - 1.0) / _committee.Size, Now);
         _smallBlocks = _context.IsLarge(payload) ? 0 : Math.Min(_smallBlocks + 1, QuietBlocks);
@@ -185,7 +185,7 @@ internal sealed class Disseminator
     {
         while (_lanes.TakeExpired(height) is { } expired)
         {
-            if (expired.Lane == _sender.Lane && _mempool.FindOwn(expired.Segment.Key) is { Delivery: Delivery.ByOrigin } renewed)
+            if (expired.Lane == _sender.Lane && _mempool.FindOwn(expired.Batch.Key) is { Delivery: Delivery.ByOrigin } renewed)
                 _sender.Enqueue(renewed);
         }
     }
@@ -202,7 +202,7 @@ internal sealed class Disseminator
         var (copies, bytes) = (marks.Count(mark => mark >= last) - _committee.OneHonest, 0.0);
         for (var number = last; number > last - LongestTimedRun && lane.Entries.TryGetValue(number, out var first); number--)
         {
-            bytes += first.Segment.Encoded.Length;
+            bytes += first.Batch.Encoded.Length;
             if (bytes >= ProvenSpeed.TimedBytes)
                 _context.Speed.AddTimed(bytes * copies, first.Arrived, Now);
         }

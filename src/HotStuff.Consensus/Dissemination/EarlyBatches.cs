@@ -14,9 +14,9 @@ internal sealed class EarlyBatches
         if (!_bySender.TryGetValue(from, out var kept))
             _bySender.Add(from, kept = new Kept());
         kept.Batches.Enqueue(batch);
-        kept.Bytes += batch.Segment.Encoded.Length;
+        kept.Bytes += batch.Batch.Encoded.Length;
         while (kept.Bytes > maxBytes)
-            kept.Bytes -= kept.Batches.Dequeue().Segment.Encoded.Length;
+            kept.Bytes -= kept.Batches.Dequeue().Batch.Encoded.Length;
     }
 
     public List<ReplicaEvent.DisseminationReceived> TakeAll()

@@ -65,7 +65,7 @@ internal sealed class LaneContext(ReplicaId self, long spreadAbove)
     {
         if (Queues.Read is null)
             return default;
-        return Committee.Members.Where(Reads).Select(Queues.To)
+        return Committee.Validators.Where(Reads).Select(Queues.To)
             .OrderBy(backlog => (backlog.Age, backlog.Bytes)).Take(Committee.Quorum - 1).LastOrDefault();
     }
 

@@ -7,20 +7,20 @@ namespace HotStuff.Consensus;
 /// <param name="firstNumber">The first lane number, above all numbers of this replica's earlier runs.</param>
 internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNumber)
 {
-    private static readonly Comparer<WaitingSegment> ByPosition =
-        Comparer<WaitingSegment>.Create((one, other) => (one.LanePosition, one.Serial).CompareTo((other.LanePosition, other.Serial)));
+    private static readonly Comparer<WaitingBatch> ByPosition =
+        Comparer<WaitingBatch>.Create((one, other) => (one.LanePosition, one.Serial).CompareTo((other.LanePosition, other.Serial)));
 
-    private static readonly Comparer<WaitingSegment> ByArrival =
-        Comparer<WaitingSegment>.Create((one, other) => (one.Batch.Arrived, one.Serial).CompareTo((other.Batch.Arrived, other.Serial)));
+    private static readonly Comparer<WaitingBatch> ByArrival =
+        Comparer<WaitingBatch>.Create((one, other) => (one.Pending.Arrived, one.Serial).CompareTo((other.Pending.Arrived, other.Serial)));
 
     // Longer than a busy machine needs to queue and write a message.
     private static readonly TimeSpan FullAfter = TimeSpan.FromMilliseconds(50);
 
-    private readonly SortedSet<WaitingSegment> _queued = new(ByPosition);
-    private readonly SortedSet<WaitingSegment> _retries = new(ByArrival);
+    private readonly SortedSet<WaitingBatch> _queued = new(ByPosition);
+    private readonly SortedSet<WaitingBatch> _retries = new(ByArrival);
 
     // Batches of the lane that may still be in the send queues, oldest first.
-    private readonly Queue<(PendingBatch Batch, TimeSpan QueuedAt)> _leaving = [];
+    private readonly Queue<(PendingBatch Pending, TimeSpan QueuedAt)> _leaving = [];
 
     // Peers that have been sent the lane without a gap.
     private readonly HashSet<ReplicaId> _readers = [];
@@ -44,28 +44,28 @@ internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNum
     public void TakeOver(LaneSender earlier) => _readers.UnionWith(earlier._readers.Where(context.Committee.Contains));
 
     /// <summary>Queues a batch behind earlier batches of the same client, but not behind the backlog of other clients.</summary>
-    public void Enqueue(WaitingSegment waiting)
+    public void Enqueue(WaitingBatch waiting)
     {
         waiting.Delivery = Delivery.Queued;
         waiting.LanePosition = Math.Max(_virtualTime, waiting.Client.NextLanePosition);
-        waiting.Client.NextLanePosition = waiting.LanePosition + waiting.Segment.Encoded.Length;
-        QueuedBytes += waiting.Segment.Encoded.Length;
+        waiting.Client.NextLanePosition = waiting.LanePosition + waiting.Batch.Encoded.Length;
+        QueuedBytes += waiting.Batch.Encoded.Length;
         _queued.Add(waiting);
     }
 
     /// <summary>
     /// Delays a batch that another gateway also has. The batch is sent only if no lane or block delivers it within a view timeout.
     /// </summary>
-    public void Hold(WaitingSegment waiting)
+    public void Hold(WaitingBatch waiting)
     {
         waiting.Delivery = Delivery.Retry;
         _retries.Add(waiting);
     }
 
-    public bool IsHeld(WaitingSegment waiting) => waiting.Delivery == Delivery.Retry && _retries.Contains(waiting);
+    public bool IsHeld(WaitingBatch waiting) => waiting.Delivery == Delivery.Retry && _retries.Contains(waiting);
 
     /// <summary>Forgets a batch that has left the mempool.</summary>
-    public void Forget(WaitingSegment waiting)
+    public void Forget(WaitingBatch waiting)
     {
         if (waiting.Delivery == Delivery.Queued)
             Dequeue(waiting);
@@ -81,34 +81,34 @@ internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNum
         if (backlog.Age > FullAfter)
             context.NoteFull();
         while (_leaving.TryPeek(out var oldest) && (_unsent == 0 || context.Now - backlog.Age > oldest.QueuedAt + FullAfter))
-            _leaving.Dequeue().Batch.Disseminated ??= context.Now;
+            _leaving.Dequeue().Pending.Disseminated ??= context.Now;
     }
 
     /// <summary>Sends the batches that are due.</summary>
     public void Send()
     {
-        while (_retries.Min is { } retry && context.Now - retry.Batch.Arrived >= context.Timeout)
+        while (_retries.Min is { } retry && context.Now - retry.Pending.Arrived >= context.Timeout)
         {
             _retries.Remove(retry);
-            if (!lanes.Find(retry.Segment).Any())
+            if (!lanes.Find(retry.Batch).Any())
                 Enqueue(retry);
         }
 
-        while (_queued.Min is { } next && Lane.Bytes + next.Segment.Encoded.Length <= lanes.MaxBytes && !HasFilledLinks)
+        while (_queued.Min is { } next && Lane.Bytes + next.Batch.Encoded.Length <= lanes.MaxBytes && !HasFilledLinks)
         {
             Dequeue(next);
             // Another gateway has sent the batch meanwhile.
-            if (lanes.Find(next.Segment).Any())
+            if (lanes.Find(next.Batch).Any())
             {
                 next.Delivery = Delivery.Retry;
                 continue;
             }
 
-            _unsent += next.Segment.Encoded.Length;
-            _virtualTime = Math.Max(_virtualTime, next.LanePosition + next.Segment.Encoded.Length);
-            _leaving.Enqueue((next.Batch, context.Now));
-            var batch = MessageOf(lanes.Add(Lane, Lane.Last == 0 ? firstNumber : Lane.Last + 1, next.Segment, context.Now));
-            foreach (var peer in context.Committee.Members.Where(_readers.Contains))
+            _unsent += next.Batch.Encoded.Length;
+            _virtualTime = Math.Max(_virtualTime, next.LanePosition + next.Batch.Encoded.Length);
+            _leaving.Enqueue((next.Pending, context.Now));
+            var batch = MessageOf(lanes.Add(Lane, Lane.Last == 0 ? firstNumber : Lane.Last + 1, next.Batch, context.Now));
+            foreach (var peer in context.Committee.Validators.Where(_readers.Contains))
                 context.Send(peer, batch);
         }
     }
@@ -118,7 +118,7 @@ internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNum
     /// </summary>
     public void UpdateReaders()
     {
-        foreach (var peer in context.Committee.Members)
+        foreach (var peer in context.Committee.Validators)
         {
             if (peer == context.Self || !context.Reads(peer))
             {
@@ -132,12 +132,12 @@ internal sealed class LaneSender(LaneContext context, Lanes lanes, long firstNum
         }
     }
 
-    private static LaneBatch MessageOf(LaneEntry entry) => new(entry.Number, entry.Segment) { IsObsolete = () => entry.IsGone };
+    private static LaneBatch MessageOf(LaneEntry entry) => new(entry.Number, entry.Batch) { IsObsolete = () => entry.IsGone };
 
-    private void Dequeue(WaitingSegment waiting)
+    private void Dequeue(WaitingBatch waiting)
     {
         _queued.Remove(waiting);
-        QueuedBytes -= waiting.Segment.Encoded.Length;
+        QueuedBytes -= waiting.Batch.Encoded.Length;
         waiting.Delivery = Delivery.ByOrigin;
     }
 }

@@ -1,7 +1,7 @@
 namespace HotStuff.Consensus;
 
 /// <summary>A batch and its number in a lane.</summary>
-internal sealed class LaneEntry(Lane lane, long number, CommandSegment segment, TimeSpan arrived)
+internal sealed class LaneEntry(Lane lane, long number, CommandBatch batch, TimeSpan arrived)
 {
     private volatile bool _isGone;
 
@@ -9,9 +9,9 @@ internal sealed class LaneEntry(Lane lane, long number, CommandSegment segment, 
 
     public long Number => number;
 
-    public CommandSegment Segment => segment;
+    public CommandBatch Batch => batch;
 
-    public Height ValidUntil { get; } = segment.ValidUntil;
+    public Height ValidUntil { get; } = batch.ValidUntil;
 
     /// <summary>
     /// When the entry arrived, which only limits how long it is kept. The sender can reset this time by resending the batch, so no timeout
@@ -51,7 +51,7 @@ internal sealed class Lanes(int count, long maxBytes)
         (one.ValidUntil.Number, one.Lane.Position, one.Number).CompareTo((other.ValidUntil.Number, other.Lane.Position, other.Number)));
 
     // A batch can be in several lanes, if its client sent it again.
-    private readonly Dictionary<SegmentKey, List<LaneEntry>> _byKey = [];
+    private readonly Dictionary<BatchKey, List<LaneEntry>> _byKey = [];
     private readonly SortedSet<LaneEntry> _byExpiry = new(ByExpiry);
     private readonly Lane[] _lanes = [.. Enumerable.Range(0, count).Select(position => new Lane(position))];
 
@@ -62,10 +62,10 @@ internal sealed class Lanes(int count, long maxBytes)
     public long MaxBytes => maxBytes;
 
     /// <summary>The entries with these commands, under any signature. A client can sign different commands under one key.</summary>
-    public IEnumerable<LaneEntry> Find(CommandSegment segment) =>
-        _byKey.TryGetValue(segment.Key, out var entries) ? entries.Where(entry => entry.Segment.HasSameCommands(segment)) : [];
+    public IEnumerable<LaneEntry> Find(CommandBatch batch) =>
+        _byKey.TryGetValue(batch.Key, out var entries) ? entries.Where(entry => entry.Batch.HasSameCommands(batch)) : [];
 
-    public LaneEntry Add(Lane lane, long number, CommandSegment segment, TimeSpan now)
+    public LaneEntry Add(Lane lane, long number, CommandBatch batch, TimeSpan now)
     {
         // A number that does not increase means that the gateway has restarted with a clock that was set back. Its lane starts again.
         if (number <= lane.Last)
@@ -75,14 +75,14 @@ internal sealed class Lanes(int count, long maxBytes)
         }
 
         // Keep one entry for each batch in a lane. Otherwise a gateway could slow every lookup by repeating one batch.
-        if (_byKey.GetValueOrDefault(segment.Key)?.Find(other => other.Lane == lane) is { } repeated)
+        if (_byKey.GetValueOrDefault(batch.Key)?.Find(other => other.Lane == lane) is { } repeated)
             Remove(repeated);
-        var entry = new LaneEntry(lane, number, segment, now);
+        var entry = new LaneEntry(lane, number, batch, now);
         lane.Entries.Add(number, entry);
         lane.Last = number;
-        lane.Bytes += segment.Encoded.Length;
-        _byKey.TryAdd(segment.Key, []);
-        _byKey[segment.Key].Add(entry);
+        lane.Bytes += batch.Encoded.Length;
+        _byKey.TryAdd(batch.Key, []);
+        _byKey[batch.Key].Add(entry);
         _byExpiry.Add(entry);
         RemoveWhile(lane, _ => lane.Bytes > maxBytes);
         return entry;
@@ -90,9 +90,9 @@ internal sealed class Lanes(int count, long maxBytes)
 
     public void Commit(Block block, TimeSpan now)
     {
-        foreach (var segment in block.Segments)
+        foreach (var batch in block.Batches)
         {
-            while (_byKey.GetValueOrDefault(segment.Key) is [var entry, ..])
+            while (_byKey.GetValueOrDefault(batch.Key) is [var entry, ..])
             {
                 if (entry.Number > entry.Lane.Committed.Number)
                     entry.Lane.Committed = (entry.Number, now);
@@ -125,12 +125,12 @@ internal sealed class Lanes(int count, long maxBytes)
     {
         if (!entry.Lane.Entries.Remove(entry.Number))
             return;
-        entry.Lane.Bytes -= entry.Segment.Encoded.Length;
+        entry.Lane.Bytes -= entry.Batch.Encoded.Length;
         _byExpiry.Remove(entry);
-        var entries = _byKey[entry.Segment.Key];
+        var entries = _byKey[entry.Batch.Key];
         entries.Remove(entry);
         if (entries.Count == 0)
-            _byKey.Remove(entry.Segment.Key);
+            _byKey.Remove(entry.Batch.Key);
     }
 
     private void RemoveWhile(Lane lane, Func<LaneEntry, bool> condition)

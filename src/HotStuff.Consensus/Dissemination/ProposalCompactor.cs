@@ -22,9 +22,9 @@ internal sealed class ProposalCompactor(LaneContext context, Lanes lanes, Waterm
             return null;
         var block = proposal.Block;
         var held = marks.OfQuorum();
-        var entries = block.Segments
-            .Select(segment => lanes.Find(segment).FirstOrDefault(entry =>
-                entry.Number <= held[entry.Lane.Position] && entry.Segment.EncodedProof.Span.SequenceEqual(segment.EncodedProof.Span)))
+        var entries = block.Batches
+            .Select(batch => lanes.Find(batch).FirstOrDefault(entry =>
+                entry.Number <= held[entry.Lane.Position] && entry.Batch.EncodedProof.Span.SequenceEqual(batch.EncodedProof.Span)))
             .ToList();
         var uses = ImmutableArray.CreateBuilder<LaneUse>();
         var places = new Dictionary<LaneEntry, BatchPlace>();
@@ -33,14 +33,14 @@ internal sealed class ProposalCompactor(LaneContext context, Lanes lanes, Waterm
             var first = lane.Min(entry => entry.Number);
             var near = lane.Where(entry => entry.Number - first <= BatchPlace.MaxOffset).ToList();
             near.ForEach(entry => places[entry] = new BatchPlace(uses.Count, (int)(entry.Number - first)));
-            uses.Add(new LaneUse(lane.Key.Position, first, UnfinishedProposal.TagOf(block.Id, near.Select(entry => entry.Segment))));
+            uses.Add(new LaneUse(lane.Key.Position, first, UnfinishedProposal.TagOf(block.Id, near.Select(entry => entry.Batch))));
         }
 
         var order = entries.ConvertAll(entry => entry is null ? BatchPlace.Whole : places.GetValueOrDefault(entry, BatchPlace.Whole));
-        ImmutableArray<CommandSegment> whole = [.. block.Segments.Where((_, i) => order[i] == BatchPlace.Whole)];
-        var payload = block.Segments.Sum(segment => segment.Encoded.Length);
+        ImmutableArray<CommandBatch> whole = [.. block.Batches.Where((_, i) => order[i] == BatchPlace.Whole)];
+        var payload = block.Batches.Sum(batch => batch.Encoded.Length);
         // The compact form must fit the frame size of the full proposal.
-        if (uses.Count == 0 || whole.Sum(segment => segment.Encoded.Length) + (4 * order.Count) + (18 * uses.Count) >= payload)
+        if (uses.Count == 0 || whole.Sum(batch => batch.Encoded.Length) + (4 * order.Count) + (18 * uses.Count) >= payload)
             return null;
         _proposed.Add((block, []));
         _proposed.RemoveRange(0, Math.Max(0, _proposed.Count - KeptProposals));
@@ -56,8 +56,8 @@ internal sealed class ProposalCompactor(LaneContext context, Lanes lanes, Waterm
     {
         if (_proposed.Find(one => one.Block.Id == request.Block) is not ({ } block, var served))
             return;
-        var positions = request.Positions.Where(at => at >= 0 && at < block.Segments.Count && served.Add((peer, at)));
+        var positions = request.Positions.Where(at => at >= 0 && at < block.Batches.Count && served.Add((peer, at)));
         foreach (var some in positions.Chunk(MaxPartsInMessage))
-            context.Send(peer, new Parts(block.Id, [.. some], [.. some.Select(position => block.Segments[position])]));
+            context.Send(peer, new Parts(block.Id, [.. some], [.. some.Select(position => block.Batches[position])]));
     }
 }

@@ -3,10 +3,10 @@ using System.Collections.Immutable;
 namespace HotStuff.Consensus;
 
 /// <summary>A compact proposal with all its batches, not yet verified.</summary>
-internal sealed record AssembledProposal(ReplicaId From, CompactProposal Compact, ImmutableArray<CommandSegment> Segments)
+internal sealed record AssembledProposal(ReplicaId From, CompactProposal Compact, ImmutableArray<CommandBatch> Batches)
 {
     /// <summary>The block, which retains the batches; null if they do not match the header, or exceed the limits.</summary>
-    public Block? TryDecode(ChainId chain, ProtocolLimits limits) => Block.TryAssemble(chain, limits, Compact.Header, Segments);
+    public Block? TryDecode(ChainId chain, ProtocolLimits limits) => Block.TryAssemble(chain, limits, Compact.Header, Batches);
 }
 
 /// <summary>Collects the batches of a compact proposal from the lanes, and from its proposer.</summary>
@@ -20,7 +20,7 @@ internal sealed class UnfinishedProposal
     private const int LengthSize = 4;
 
     private readonly CompactProposal _compact;
-    private readonly CommandSegment?[] _segments;
+    private readonly CommandBatch?[] _batches;
 
     // The lanes whose batches have been neither filled in nor requested.
     private readonly List<AwaitedLane> _awaited;
@@ -33,8 +33,8 @@ internal sealed class UnfinishedProposal
         Since = now;
         MissingBytes = PayloadLengthOf(proposal);
         _compact = proposal;
-        _segments = new CommandSegment?[proposal.Order.Length];
-        _missing = _segments.Length;
+        _batches = new CommandBatch?[proposal.Order.Length];
+        _missing = _batches.Length;
         _awaited = [.. proposal.Lanes.Select(use => new AwaitedLane(use))];
         var whole = 0;
         foreach (var (position, place) in proposal.Order.Index())
@@ -77,8 +77,8 @@ internal sealed class UnfinishedProposal
     /// A hash that shows whether two replicas mean the same batches, since a faulty gateway can send different batches under one number.
     /// The block's id is the salt, so the gateway cannot search for a collision beforehand.
     /// </summary>
-    public static long TagOf(BlockId block, IEnumerable<CommandSegment> segments) =>
-        new CanonicalReader(Payload.DigestOfBatches(segments, salt: block.Hash.ToArray()).ToArray()).Int64();
+    public static long TagOf(BlockId block, IEnumerable<CommandBatch> batches) =>
+        new CanonicalReader(Payload.DigestOfBatches(batches, salt: block.Hash.ToArray()).ToArray()).Int64();
 
     /// <summary>When the earliest wait for a lane ends; null if the proposal waits for no lane.</summary>
     public TimeSpan? WaitsUntil(LaneWaits waits) => _awaited.Min(lane => (TimeSpan?)waits.Deadline(lane.Use.Lane, Since));
@@ -108,47 +108,47 @@ internal sealed class UnfinishedProposal
 
     public void Take(Parts parts)
     {
-        foreach (var (position, segment) in parts.Positions.Zip(parts.Segments))
+        foreach (var (position, batch) in parts.Positions.Zip(parts.Batches))
         {
-            if (position >= 0 && position < _segments.Length && _segments[position] is null)
-                Fill(position, segment.Copy());
+            if (position >= 0 && position < _batches.Length && _batches[position] is null)
+                Fill(position, batch.Copy());
         }
     }
 
     /// <summary>Credits each lane with its batches in the completed proposal.</summary>
     public void Credit(LaneWaits waits)
     {
-        foreach (var (place, segment) in _compact.Order.Zip(_segments))
+        foreach (var (place, batch) in _compact.Order.Zip(_batches))
         {
             if (place != BatchPlace.Whole)
-                waits.Credit(_compact.Lanes[place.Use].Lane, segment!.Encoded.Length);
+                waits.Credit(_compact.Lanes[place.Use].Lane, batch!.Encoded.Length);
         }
     }
 
-    public AssembledProposal Finish() => new(From, _compact, [.. _segments.OfType<CommandSegment>()]);
+    public AssembledProposal Finish() => new(From, _compact, [.. _batches.OfType<CommandBatch>()]);
 
     private static int PayloadLengthOf(CompactProposal proposal) => new CanonicalReader(proposal.Header.Span[^LengthSize..]).Int32();
 
     private bool TryFill(AwaitedLane awaited, Lane lane)
     {
-        var found = awaited.Places.ConvertAll(place => lane.Entries.GetValueOrDefault(place.Number)?.Segment);
+        var found = awaited.Places.ConvertAll(place => lane.Entries.GetValueOrDefault(place.Number)?.Batch);
         // One tag covers all of the lane's batches, so a subset cannot be checked. The size check bounds the cost of hashing.
-        if (found.Contains(null) || found.Sum(segment => (long)segment!.Encoded.Length) > MissingBytes
+        if (found.Contains(null) || found.Sum(batch => (long)batch!.Encoded.Length) > MissingBytes
             || TagOf(Id, found!) != awaited.Use.Tag)
         {
             return false;
         }
 
-        foreach (var (place, segment) in awaited.Places.Zip(found).Where(one => _segments[one.First.Position] is null))
-            Fill(place.Position, segment!);
+        foreach (var (place, batch) in awaited.Places.Zip(found).Where(one => _batches[one.First.Position] is null))
+            Fill(place.Position, batch!);
         return true;
     }
 
-    private void Fill(int position, CommandSegment segment)
+    private void Fill(int position, CommandBatch batch)
     {
-        _segments[position] = segment;
+        _batches[position] = batch;
         _missing--;
-        MissingBytes -= segment.Encoded.Length;
+        MissingBytes -= batch.Encoded.Length;
     }
 
     /// <summary>The batches that the proposal takes from one lane.</summary>

@@ -46,7 +46,7 @@ internal sealed class Watermarks(LaneContext context, Lanes lanes)
     public void Acknowledge(ReplicaId gateway, LaneEntry entry)
     {
         ref var bytes = ref _unacknowledged[entry.Lane.Position];
-        bytes += entry.Segment.Encoded.Length;
+        bytes += entry.Batch.Encoded.Length;
         if (bytes < ProvenSpeed.TimedBytes)
             return;
         bytes = 0;
@@ -60,15 +60,15 @@ internal sealed class Watermarks(LaneContext context, Lanes lanes)
     /// </summary>
     public long[] OfQuorum() => [.. lanes.All.Select(OfQuorum)];
 
-    /// <summary>The members' watermarks in a lane, highest first. Peers without lanes were sent nothing, so they have 0.</summary>
-    public long[] Acknowledged(Lane lane) => [.. OfMembers(lane, withoutLanes: 0).OrderDescending()];
+    /// <summary>The validators' watermarks in a lane, highest first. Peers without lanes were sent nothing, so they have 0.</summary>
+    public long[] Acknowledged(Lane lane) => [.. OfValidators(lane, withoutLanes: 0).OrderDescending()];
 
     private long OfQuorum(Lane lane) =>
-        OfMembers(lane, withoutLanes: long.MaxValue).OrderDescending().ElementAt(context.Committee.Quorum - 1);
+        OfValidators(lane, withoutLanes: long.MaxValue).OrderDescending().ElementAt(context.Committee.Quorum - 1);
 
-    private IEnumerable<long> OfMembers(Lane lane, long withoutLanes) => context.Committee.Members
-        .Select((member, at) => member == context.Self ? lane.Last
-            : context.LinkTo(member) == PeerLanes.Whole ? withoutLanes
+    private IEnumerable<long> OfValidators(Lane lane, long withoutLanes) => context.Committee.Validators
+        .Select((validator, at) => validator == context.Self ? lane.Last
+            : context.LinkTo(validator) == PeerLanes.Whole ? withoutLanes
             : _ofPeers[at].ElementAtOrDefault(lane.Position));
 
     private LaneWatermarks Own() => new([.. lanes.All.Select(lane => lane.Last)]);

@@ -172,7 +172,7 @@ internal static class SignedBytes
         return writer.Written.ToArray();
     }
 
-    /// <summary>A client batch; <paramref name="body"/> is its <see cref="CommandSegment.BodyDigest"/>.</summary>
+    /// <summary>A client batch; <paramref name="body"/> is its <see cref="CommandBatch.BodyDigest"/>.</summary>
     public static byte[] Commands(ChainId chain, ClientId client, long firstSequence, int count, Height validUntil, Digest body)
     {
         var writer = Begin(stackalloc byte[MaxSize], "hotstuff/commands/1"u8, chain);

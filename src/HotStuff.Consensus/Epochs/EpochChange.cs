@@ -13,30 +13,30 @@ internal static class EpochChange
     /// <summary>
     /// Splits the approved configuration of epoch 1 or later into commands. Ordinary changes have no <paramref name="salvage"/>.
     /// </summary>
-    public static CommandSegment Create(
+    public static CommandBatch Create(
         Epoch next, ReadOnlyMemory<byte> configuration, int maxCommandBytes = int.MaxValue, Salvage? salvage = null)
     {
         var commands = new List<ReadOnlyMemory<byte>>();
         ReadOnlyMemory<byte> content = salvage is null ? configuration : (byte[])[.. salvage.Encode(), .. configuration.Span];
         for (var rest = content; !rest.IsEmpty; rest = rest[commands[^1].Length..])
             commands.Add(rest[..Math.Min(rest.Length, Math.Max(1, maxCommandBytes))]);
-        return CommandSegment.Create(Client, next.Number, commands);
+        return CommandBatch.Create(Client, next.Number, commands);
     }
 
     /// <summary>Whether the batch changes the epoch.</summary>
-    public static bool IsChange(CommandSegment segment) => segment.Client == Client;
+    public static bool IsChange(CommandBatch batch) => batch.Client == Client;
 
     /// <summary>A closing block's change, otherwise null.</summary>
-    public static CommandSegment? In(Block block) => block.Segments is [var only] && IsChange(only) ? only : null;
+    public static CommandBatch? In(Block block) => block.Batches is [var only] && IsChange(only) ? only : null;
 
     /// <summary>Whether a block illegally combines a change with other batches.</summary>
-    public static bool IsMixed(Block block) => block.Segments.Count > 1 && block.Segments.Any(IsChange);
+    public static bool IsMixed(Block block) => block.Batches.Count > 1 && block.Batches.Any(IsChange);
 
     /// <summary>The epoch that a change begins.</summary>
-    public static Epoch NextOf(CommandSegment change) => new(change.FirstSequence);
+    public static Epoch NextOf(CommandBatch change) => new(change.FirstSequence);
 
     /// <summary>The new configuration, with approvals.</summary>
-    public static ReadOnlyMemory<byte> ConfigurationOf(CommandSegment change)
+    public static ReadOnlyMemory<byte> ConfigurationOf(CommandBatch change)
     {
         var content = ContentOf(change);
         _ = Salvage.TryRead(ref content);
@@ -44,13 +44,13 @@ internal static class EpochChange
     }
 
     /// <summary>The salvage decision, if any.</summary>
-    public static Salvage? SalvageOf(CommandSegment change)
+    public static Salvage? SalvageOf(CommandBatch change)
     {
         var content = ContentOf(change);
         return Salvage.TryRead(ref content);
     }
 
-    private static ReadOnlyMemory<byte> ContentOf(CommandSegment change)
+    private static ReadOnlyMemory<byte> ContentOf(CommandBatch change)
     {
         var (content, length) = (new byte[change.Body.Length].AsMemory(), 0);
         foreach (var command in change)

@@ -9,7 +9,7 @@ namespace HotStuff.Consensus;
 internal readonly record struct EndStatement(Epoch Epoch, Height Height, BlockId Closing, BlockId Opening, Digest Change)
 {
     /// <summary>The statement for a committed closing block.</summary>
-    public static EndStatement Of(ChainId chain, Block closing, CommandSegment change) =>
+    public static EndStatement Of(ChainId chain, Block closing, CommandBatch change) =>
         new(closing.Epoch, closing.Height, closing.Id, Block.Opening(chain, closing).Id, change.BodyDigest);
 
     public override string ToString() => $"end of {Epoch} at {Height} {Closing}";
@@ -28,7 +28,7 @@ internal sealed record EndShare(EndStatement Statement, SignatureShare Share) : 
 }
 
 /// <summary>
-/// Proof that a quorum executed the closing block. Only this starts the next epoch, so f+1 honest old members hold its initial state.
+/// Proof that a quorum executed the closing block. Only this starts the next epoch, so f+1 honest old validators hold its initial state.
 /// </summary>
 /// <param name="Statement">Signed statement.</param>
 /// <param name="Signature">Combined signature of n-f replicas.</param>
@@ -50,7 +50,7 @@ internal sealed record EndCertificate(EndStatement Statement, Signature Signatur
 /// </summary>
 /// <param name="End">Old epoch's certificate.</param>
 /// <param name="Change">New configuration.</param>
-internal sealed record Handover(EndCertificate End, CommandSegment Change)
+internal sealed record Handover(EndCertificate End, CommandBatch Change)
 {
     /// <summary>Whether the certificate is about this change.</summary>
     public bool IsWhole => Change.BodyDigest == End.Statement.Change && EpochChange.IsChange(Change);

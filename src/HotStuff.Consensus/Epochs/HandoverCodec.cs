@@ -43,11 +43,11 @@ internal static class HandoverCodec
         if (reader.Failed || length > Signature.MaxSize || epoch.Number < 0)
             return null;
         var rest = encoded[reader.Position..];
-        if (CommandSegment.TryRead(ref rest, int.MaxValue) is not { } change || !rest.IsEmpty || !EpochChange.IsChange(change))
+        if (CommandBatch.TryRead(ref rest, int.MaxValue) is not { } change || !rest.IsEmpty || !EpochChange.IsChange(change))
             return null;
         // No signature covers a client's proof, so any sender could add one. It is dropped, because a stored handover may have one.
         if (change.IsSigned)
-            change = CommandSegment.Create(change.Client, change.FirstSequence, [.. change]);
+            change = CommandBatch.Create(change.Client, change.FirstSequence, [.. change]);
         var statement = new EndStatement(epoch, height, closing, opening, change.BodyDigest);
         return new Handover(new EndCertificate(statement, new Signature(encoded.Slice(start, length))), change);
     }

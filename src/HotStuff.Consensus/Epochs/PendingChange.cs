@@ -23,14 +23,14 @@ internal sealed class PendingChange(
     private DraftSummary? _draft;
     private (Digest Change, DraftSummary Draft)? _lastRead;
 
-    public Func<CommandSegment, DraftSummary> Summarize { get; set; } = change => new(change.BodyDigest, NeedsProgram: false);
+    public Func<CommandBatch, DraftSummary> Summarize { get; set; } = change => new(change.BodyDigest, NeedsProgram: false);
 
-    public CommandSegment? Batch { get; private set; }
+    public CommandBatch? Batch { get; private set; }
 
     public bool IsPending => Batch is not null;
 
     /// <summary>The change that a leader proposes now, if any.</summary>
-    public CommandSegment? Due =>
+    public CommandBatch? Due =>
         (IsOnTrial && trial.YieldsToCommands) || (NeedsSupporters && _supporters.Count + 1 < setup.Committee.Quorum) ? null : Batch;
 
     /// <summary>The monotonic time. A host that supplies none gets no pause after a drop, because it would never end.</summary>
@@ -49,7 +49,7 @@ internal sealed class PendingChange(
     /// Makes a change pending; false if it is rejected. One pending change suffices, since its commit invalidates all others. Only a later
     /// salvage replaces the pending change, which may be stuck.
     /// </summary>
-    public bool Take(CommandSegment change, bool isForwarded, ReplicaId? sender)
+    public bool Take(CommandBatch change, bool isForwarded, ReplicaId? sender)
     {
         // The change may have been verified in another epoch.
         if (tree.IsEpochClosed || EpochChange.NextOf(change) != setup.Committee.Epoch.Next)
@@ -110,7 +110,7 @@ internal sealed class PendingChange(
     }
 
     // Peers repeat a change for as long as they hold it.
-    private DraftSummary DraftOf(CommandSegment change)
+    private DraftSummary DraftOf(CommandBatch change)
     {
         if (_lastRead?.Change != change.BodyDigest)
             _lastRead = (change.BodyDigest, Summarize(change));
@@ -125,7 +125,7 @@ internal sealed class PendingChange(
         return _followed.Values.Count(followed => followed == digest);
     }
 
-    private void NoteSupporter(CommandSegment change, ReplicaId? sender)
+    private void NoteSupporter(CommandBatch change, ReplicaId? sender)
     {
         if (NeedsSupporters && sender is { } peer && setup.Committee.Contains(peer) && DraftOf(change) == _draft)
             _supporters.Add(peer);

@@ -87,7 +87,7 @@ internal sealed class SalvageRules(IProtocolRules rules, SafetyRules safety, Blo
         cause.View < Salvage.FirstView && committed.View > Decision?.From.View;
 
     /// <summary>Whether a batch may be ordered in a view. After the skip, a faulty leader could otherwise order lost commands.</summary>
-    public static bool Allows(View view, CommandSegment batch) =>
+    public static bool Allows(View view, CommandBatch batch) =>
         view < Salvage.FirstView || (EpochChange.IsChange(batch) && EpochChange.SalvageOf(batch) is not null);
 
     /// <summary>Whether a block forks below the salvage point or, bypassing statuses, below this replica's last vote.</summary>

@@ -21,7 +21,7 @@ internal sealed class Succession(ReplicaId self)
     }
 
     /// <summary>Answers an outdated epoch change with the handover that its sender missed.</summary>
-    public ConsensusMessage? AnswerTo(IEnumerable<CommandSegment> forwarded)
+    public ConsensusMessage? AnswerTo(IEnumerable<CommandBatch> forwarded)
     {
         foreach (var change in forwarded.Where(EpochChange.IsChange))
         {

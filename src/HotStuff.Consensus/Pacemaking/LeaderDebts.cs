@@ -6,12 +6,12 @@ namespace HotStuff.Consensus;
 /// </summary>
 /// <remarks>
 /// A late block is the fault of its leader, or of the previous leader, which may have delayed the parent. So the two owe the delay as a
-/// pair, and a member's f worst pairs do not count, because those partners may be faulty. A leader alone owes only what is too long for a
-/// withheld parent to explain (<see cref="ProposalRelay"/>).
+/// pair, and a validator's f worst pairs do not count, because those partners may be faulty. A leader alone owes only what is too long for
+/// a withheld parent to explain (<see cref="ProposalRelay"/>).
 /// </remarks>
 internal sealed class LeaderDebts(Committee committee, IProtocolRules rules)
 {
-    /// <summary>A member is slow if it owes this much more than twice the debt of the quorum's worst member.</summary>
+    /// <summary>A validator is slow if it owes this much more than twice the debt of the quorum's worst validator.</summary>
     public const double Limit = 2;
 
     // A pair may take this multiple of the mean wait between other leaders.
@@ -27,7 +27,7 @@ internal sealed class LeaderDebts(Committee committee, IProtocolRules rules)
     // A block that takes this part of a timeout may leave the next leader too little time to collect its votes.
     private const double LastMoment = 0.75;
 
-    // Debts halve in this many timeouts per member. A member of a large committee has few turns, so its debts must last longer.
+    // Debts halve in this many timeouts per validator. A validator of a large committee has few turns, so its debts must last longer.
     private const int HalfLife = 16;
 
     // No wait counts for more timeouts. This is below the limit, so that a single pause makes nobody slow.
@@ -37,7 +37,7 @@ internal sealed class LeaderDebts(Committee committee, IProtocolRules rules)
     private const int MinSamples = 3;
     private const int MaxSamples = 32;
 
-    private readonly Account[] _accounts = [.. committee.Members.Select(_ => new Account(committee.Size))];
+    private readonly Account[] _accounts = [.. committee.Validators.Select(_ => new Account(committee.Size))];
     private readonly Committee _committee = committee;
     private (Block Block, ReplicaId Next, TimeSpan Wait, bool IsPostdated)? _last;
     private TimeSpan _waited;
@@ -61,14 +61,14 @@ internal sealed class LeaderDebts(Committee committee, IProtocolRules rules)
         (Now, _timeout) = (now, timeout);
     }
 
-    /// <summary>Keeps the debts of the members that remain in a new epoch.</summary>
+    /// <summary>Keeps the debts of the validators that remain in a new epoch.</summary>
     public void TakeOver(LeaderDebts earlier)
     {
         (Now, Pace, _decayedAt) = (earlier.Now, earlier.Pace, earlier._decayedAt);
-        var remaining = _committee.Members.Where(earlier._committee.Contains).ToList();
-        foreach (var member in remaining)
+        var remaining = _committee.Validators.Where(earlier._committee.Contains).ToList();
+        foreach (var validator in remaining)
         {
-            var (account, old) = (AccountOf(member), earlier.AccountOf(member));
+            var (account, old) = (AccountOf(validator), earlier.AccountOf(validator));
             (account.Alone, account.Others, account.Samples) = (old.Alone, old.Others, old.Samples);
             foreach (var partner in remaining)
                 account.Pairs[_committee.PositionOf(partner)] = old.Pairs[earlier._committee.PositionOf(partner)];
@@ -102,16 +102,16 @@ internal sealed class LeaderDebts(Committee committee, IProtocolRules rules)
     public void OnEquivocation(ReplicaId leader) => AccountOf(leader).Alone = Math.Max(AccountOf(leader).Alone, DebtOfEquivocation);
 
     /// <summary>
-    /// Whether a member owes <paramref name="limit"/> more than twice the debt of each member of some quorum. So at most f members do, and
-    /// none does if all suffer alike. A member for which <paramref name="isAbsent"/> holds is in no quorum.
+    /// Whether a validator owes <paramref name="limit"/> more than twice the debt of each validator of some quorum. So at most f validators
+    /// do, and none does if all suffer alike. A validator for which <paramref name="isAbsent"/> holds is in no quorum.
     /// </summary>
-    public bool Exceeds(ReplicaId member, double limit, Func<ReplicaId, bool> isAbsent) =>
-        DebtOf(member) - limit is > 0 and var excess
-        && _committee.Members.Count(other => isAbsent(other) || 2 * DebtOf(other) >= excess) <= _committee.MaxFaulty;
+    public bool Exceeds(ReplicaId validator, double limit, Func<ReplicaId, bool> isAbsent) =>
+        DebtOf(validator) - limit is > 0 and var excess
+        && _committee.Validators.Count(other => isAbsent(other) || 2 * DebtOf(other) >= excess) <= _committee.MaxFaulty;
 
-    private double DebtOf(ReplicaId member)
+    private double DebtOf(ReplicaId validator)
     {
-        var account = AccountOf(member);
+        var account = AccountOf(validator);
         Span<double> pairs = stackalloc double[account.Pairs.Length];
         account.Pairs.CopyTo(pairs);
         pairs.Sort();
@@ -172,16 +172,16 @@ internal sealed class LeaderDebts(Committee committee, IProtocolRules rules)
         }
     }
 
-    private Account AccountOf(ReplicaId member) => _accounts[_committee.PositionOf(member)];
+    private Account AccountOf(ReplicaId validator) => _accounts[_committee.PositionOf(validator)];
 
-    private sealed class Account(int members)
+    private sealed class Account(int validators)
     {
-        /// <summary>The debt shared with each other member, by committee position.</summary>
-        public double[] Pairs { get; } = new double[members];
+        /// <summary>The debt shared with each other validator, by committee position.</summary>
+        public double[] Pairs { get; } = new double[validators];
 
         public double Alone { get; set; }
 
-        /// <summary>The moving mean of the waits in which this member had no part.</summary>
+        /// <summary>The moving mean of the waits in which this validator had no part.</summary>
         public TimeSpan Others { get; set; }
 
         public int Samples { get; set; }

@@ -15,7 +15,7 @@ internal interface ILeaderElection
     ReplicaId LeaderAfterTimeout(View view);
 
     /// <summary>Exclusions that a new block must state, sorted by replica.</summary>
-    ImmutableArray<Suspension> SuspensionsAfter(Block parent, View view);
+    ImmutableArray<Exclusion> ExclusionsAfter(Block parent, View view);
 
     /// <summary>Whether a TC lets the deputy replace the regular leader although the previous view was certified.</summary>
     bool AllowsTakeover => false;
@@ -24,8 +24,8 @@ internal interface ILeaderElection
     /// Exclusions for elections that consider more than skipped views. <paramref name="parentFinished"/> means that the new block's justify
     /// is of the last phase.
     /// </summary>
-    ImmutableArray<Suspension> SuspensionsAfter(Block parent, View view, ReplicaId proposer, bool parentFinished) =>
-        SuspensionsAfter(parent, view);
+    ImmutableArray<Exclusion> ExclusionsAfter(Block parent, View view, ReplicaId proposer, bool parentFinished) =>
+        ExclusionsAfter(parent, view);
 }
 
 /// <summary>Replica v mod n leads view v.</summary>
@@ -36,13 +36,13 @@ internal sealed class RoundRobin(Committee committee) : ILeaderElection
     internal const string ElectionName = "round-robin";
 
     /// <summary>The leader of <paramref name="view"/>, whether a QC or a TC opens it.</summary>
-    public ReplicaId LeaderOf(View view) => committee.MemberAt((int)(view.Number % committee.Size));
+    public ReplicaId LeaderOf(View view) => committee.ValidatorAt((int)(view.Number % committee.Size));
 
     public ReplicaId LeaderAfter(Block tip) => LeaderOf(tip.View.Next);
 
     public ReplicaId LeaderAfterTimeout(View view) => LeaderOf(view);
 
-    public ImmutableArray<Suspension> SuspensionsAfter(Block parent, View view) => [];
+    public ImmutableArray<Exclusion> ExclusionsAfter(Block parent, View view) => [];
 }
 
 /// <summary>Registry of leader elections.</summary>

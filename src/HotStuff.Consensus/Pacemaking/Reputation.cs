@@ -6,7 +6,7 @@ namespace HotStuff.Consensus;
 /// <param name="Replica">Excluded replica.</param>
 /// <param name="Until">Last excluded view. Views opened by a TC are exempt.</param>
 /// <param name="Failures">Failures since its last block, 1 to <see cref="Reputation.MaxFailures"/>.</param>
-internal readonly record struct Suspension(ReplicaId Replica, View Until, byte Failures);
+internal readonly record struct Exclusion(ReplicaId Replica, View Until, byte Failures);
 
 /// <summary>
 /// Round robin without recently failed leaders. Follows Carousel (Cohen et al., arXiv 2110.00960), but needs no signer list, which
@@ -25,7 +25,7 @@ internal readonly record struct Suspension(ReplicaId Replica, View Until, byte F
 /// </remarks>
 internal sealed class Reputation(Committee committee) : ILeaderElection
 {
-    /// <summary>First exclusion length, in views per committee member.</summary>
+    /// <summary>First exclusion length, in views per validator.</summary>
     public const int BaseViews = 32;
 
     /// <summary>Growth factor of repeated exclusions.</summary>
@@ -39,41 +39,41 @@ internal sealed class Reputation(Committee committee) : ILeaderElection
     public ReplicaId LeaderAfter(Block tip)
     {
         var view = tip.View.Next;
-        if (tip.Suspensions.IsEmpty)
+        if (tip.Exclusions.IsEmpty)
             return LeaderAfterTimeout(view);
-        var leading = committee.Members.ToList();
-        foreach (var suspension in tip.Suspensions)
+        var leading = committee.Validators.ToList();
+        foreach (var exclusion in tip.Exclusions)
         {
-            if (suspension.Until >= view)
-                leading.Remove(suspension.Replica);
+            if (exclusion.Until >= view)
+                leading.Remove(exclusion.Replica);
         }
 
         return leading[(int)(view.Number % leading.Count)];
     }
 
-    public ReplicaId LeaderAfterTimeout(View view) => committee.MemberAt((int)(view.Number % committee.Size));
+    public ReplicaId LeaderAfterTimeout(View view) => committee.ValidatorAt((int)(view.Number % committee.Size));
 
-    public ImmutableArray<Suspension> SuspensionsAfter(Block parent, View view)
+    public ImmutableArray<Exclusion> ExclusionsAfter(Block parent, View view)
     {
         var skipped = Math.Min(view.Number - parent.View.Number - 1, committee.Size);
-        if (skipped == 0 && parent.Suspensions.IsEmpty)
+        if (skipped == 0 && parent.Exclusions.IsEmpty)
             return [];
 
-        var suspended = parent.Suspensions.Where(suspension => suspension.Replica != parent.Proposer)
-            .ToDictionary(suspension => suspension.Replica);
+        var excluded = parent.Exclusions.Where(exclusion => exclusion.Replica != parent.Proposer)
+            .ToDictionary(exclusion => exclusion.Replica);
         for (var i = 1; i <= skipped; i++)
         {
             var missed = parent.View.Plus(i);
             var leader = i == 1 ? LeaderAfter(parent) : LeaderAfterTimeout(missed);
-            var failures = (byte)Math.Min(suspended.GetValueOrDefault(leader).Failures + 1, MaxFailures);
+            var failures = (byte)Math.Min(excluded.GetValueOrDefault(leader).Failures + 1, MaxFailures);
             var views = Enumerable.Range(1, failures - 1).Aggregate((long)BaseViews * committee.Size, (views, _) => views * Growth);
-            suspended[leader] = new Suspension(leader, view.Plus(views), failures);
+            excluded[leader] = new Exclusion(leader, view.Plus(views), failures);
         }
 
         return
         [
-            .. suspended.Values.OrderByDescending(suspension => suspension.Until).ThenBy(suspension => suspension.Replica)
-                .Take(committee.MaxFaulty).OrderBy(suspension => suspension.Replica),
+            .. excluded.Values.OrderByDescending(exclusion => exclusion.Until).ThenBy(exclusion => exclusion.Replica)
+                .Take(committee.MaxFaulty).OrderBy(exclusion => exclusion.Replica),
         ];
     }
 }

@@ -17,7 +17,7 @@ namespace HotStuff.Consensus;
 /// </remarks>
 internal sealed class Shuffled(Committee committee) : ILeaderElection
 {
-    /// <summary>Shortest exclusion, in views per committee member.</summary>
+    /// <summary>Shortest exclusion, in views per validator.</summary>
     public const int BaseViews = 128;
 
     /// <summary>Growth factor of repeated exclusions.</summary>
@@ -51,38 +51,38 @@ internal sealed class Shuffled(Committee committee) : ILeaderElection
         // Reached only with fewer than four replicas, where there may be no substitute.
         return order[turn % committee.Size];
 
-        bool MayLead(ReplicaId replica) => replica != deputy && replica != tip.Proposer && !IsSuspended(tip, replica);
+        bool MayLead(ReplicaId replica) => replica != deputy && replica != tip.Proposer && !IsExcluded(tip, replica);
     }
 
     public ReplicaId LeaderAfterTimeout(View view) => _rounds.Of(view)[_rounds.PlaceOf(view)];
 
-    public ImmutableArray<Suspension> SuspensionsAfter(Block parent, View view) =>
-        SuspensionsAfter(parent, view, LeaderAfter(parent), parentFinished: true);
+    public ImmutableArray<Exclusion> ExclusionsAfter(Block parent, View view) =>
+        ExclusionsAfter(parent, view, LeaderAfter(parent), parentFinished: true);
 
-    public ImmutableArray<Suspension> SuspensionsAfter(Block parent, View view, ReplicaId proposer, bool parentFinished)
+    public ImmutableArray<Exclusion> ExclusionsAfter(Block parent, View view, ReplicaId proposer, bool parentFinished)
     {
         var failed = Failed(parent, view, proposer, parentFinished);
-        if (failed.Count == 0 && parent.Suspensions.IsEmpty)
+        if (failed.Count == 0 && parent.Exclusions.IsEmpty)
             return [];
 
-        var known = parent.Suspensions.Where(suspension => !IsCleared(suspension, parent, parentFinished))
-            .ToDictionary(suspension => suspension.Replica);
+        var known = parent.Exclusions.Where(exclusion => !IsCleared(exclusion, parent, parentFinished))
+            .ToDictionary(exclusion => exclusion.Replica);
         foreach (var replica in failed)
-            known[replica] = Suspend(replica, view, known.GetValueOrDefault(replica).Failures + 1);
+            known[replica] = Exclude(replica, view, known.GetValueOrDefault(replica).Failures + 1);
         return
         [
-            .. known.Values.OrderByDescending(suspension => failed.Contains(suspension.Replica))
-                .ThenByDescending(suspension => suspension.Until).ThenBy(suspension => suspension.Replica)
-                .Take(committee.MaxFaulty).OrderBy(suspension => suspension.Replica),
+            .. known.Values.OrderByDescending(exclusion => failed.Contains(exclusion.Replica))
+                .ThenByDescending(exclusion => exclusion.Until).ThenBy(exclusion => exclusion.Replica)
+                .Take(committee.MaxFaulty).OrderBy(exclusion => exclusion.Replica),
         ];
     }
 
-    private static bool IsSuspended(Block tip, ReplicaId replica)
+    private static bool IsExcluded(Block tip, ReplicaId replica)
     {
-        foreach (var suspension in tip.Suspensions)
+        foreach (var exclusion in tip.Exclusions)
         {
-            if (suspension.Replica == replica)
-                return suspension.Until > tip.View;
+            if (exclusion.Replica == replica)
+                return exclusion.Until > tip.View;
         }
 
         return false;
@@ -107,21 +107,21 @@ internal sealed class Shuffled(Committee committee) : ILeaderElection
     /// <summary>
     /// Whether a replica's failures are cleared, because it proposed the certified parent block after its exclusion had expired.
     /// </summary>
-    private static bool IsCleared(Suspension suspension, Block parent, bool parentFinished) =>
-        parentFinished && suspension.Replica == parent.Proposer && suspension.Until < parent.View;
+    private static bool IsCleared(Exclusion exclusion, Block parent, bool parentFinished) =>
+        parentFinished && exclusion.Replica == parent.Proposer && exclusion.Until < parent.View;
 
     /// <summary>
     /// Excludes a replica as leader. The length depends on the replica's place in the rotation, so that the exclusions of several crashed
     /// replicas do not end together and cause consecutive timeouts.
     /// </summary>
-    private Suspension Suspend(ReplicaId replica, View view, int failures)
+    private Exclusion Exclude(ReplicaId replica, View view, int failures)
     {
         failures = Math.Min(failures, MaxFailures);
         var views = (long)BaseViews;
         for (var i = 1; i < failures; i++)
             views *= Growth;
         var place = _rounds.Of(view).ToList().IndexOf(replica);
-        return new Suspension(replica, view.Plus(views * (committee.Size + place)), (byte)failures);
+        return new Exclusion(replica, view.Plus(views * (committee.Size + place)), (byte)failures);
     }
 }
 
@@ -143,7 +143,7 @@ internal sealed class RoundOrder(Committee committee)
         var place = number & 1;
         if (_latest[place] is { } known && known.Number == number)
             return known.Order;
-        var round = new Round(number, [.. committee.Members.OrderBy(replica => Rank(number, replica)).ThenBy(replica => replica)]);
+        var round = new Round(number, [.. committee.Validators.OrderBy(replica => Rank(number, replica)).ThenBy(replica => replica)]);
         _latest[place] = round;
         return round.Order;
     }

@@ -21,7 +21,7 @@ internal sealed class LeaderWait(
     /// Commands are never held after a timeout, at the end of an epoch, or while others wait for their lanes. The one-round protocol never
     /// holds them, because the wait could exceed the shortened timeout of a leader that has failed before.
     /// </summary>
-    public bool HoldsBack(ImmutableArray<CommandSegment> ready, QuorumCertificate justify, Block parent) =>
+    public bool HoldsBack(ImmutableArray<CommandBatch> ready, QuorumCertificate justify, Block parent) =>
         setup.Rules.ViewOpenedBy(justify) == pacemaker.View && !leadership.IsTakeover && !pool.Change.IsPending && !pool.AwaitsLanes
         && !setup.Rules.CommitsInOneRound && Batching.Holds(pacemaker.View, parent, ready);
 

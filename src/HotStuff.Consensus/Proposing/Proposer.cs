@@ -48,24 +48,24 @@ internal sealed class Proposer(
     }
 
     /// <summary>The next block's commands, perhaps none; null if the leader stays idle or waits.</summary>
-    public ImmutableArray<CommandSegment>? ChooseCommands(Block parent, QuorumCertificate justify)
+    public ImmutableArray<CommandBatch>? ChooseCommands(Block parent, QuorumCertificate justify)
     {
-        var segments = pool.Pick(parent);
-        if (wait.HoldsBack(segments, justify, parent))
-            segments = [];
-        if (segments.IsEmpty && !recovery.IsUpToFloor(parent.Justify) && wait.StayIdleOrAnnounce(justify, parent))
+        var batches = pool.Pick(parent);
+        if (wait.HoldsBack(batches, justify, parent))
+            batches = [];
+        if (batches.IsEmpty && !recovery.IsUpToFloor(parent.Justify) && wait.StayIdleOrAnnounce(justify, parent))
             return null;
-        return wait.WaitsForHigherQc(justify) ? null : segments;
+        return wait.WaitsForHigherQc(justify) ? null : batches;
     }
 
     /// <summary>Creates the current view's block (paper: createLeaf).</summary>
-    public Block CreateBlock(Block parent, QuorumCertificate justify, ImmutableArray<CommandSegment> segments)
+    public Block CreateBlock(Block parent, QuorumCertificate justify, ImmutableArray<CommandBatch> batches)
     {
         var view = _lastProposedView = pacemaker.View;
-        var suspensions = setup.Leaders.SuspensionsAfter(parent, view, setup.Self, setup.Rules.EndsView(justify));
+        var exclusions = setup.Leaders.ExclusionsAfter(parent, view, setup.Self, setup.Rules.EndsView(justify));
         return Block.Create(
-            setup.Committee.Chain, setup.Committee.Epoch, view, parent.Height.Next, clock.TimeAfter(parent), setup.Self, justify, segments,
-            suspensions, setup.Options.Limits.BatchDigests);
+            setup.Committee.Chain, setup.Committee.Epoch, view, parent.Height.Next, clock.TimeAfter(parent), setup.Self, justify, batches,
+            exclusions, setup.Options.Limits.BatchDigests);
     }
 
     /// <summary>Signs the block and adds it to the tree; null if the signature might equivocate.</summary>

@@ -7,7 +7,7 @@ namespace HotStuff.Consensus;
 /// <para>
 /// Safety (paper, theorem 2). Let b be decided in view v, and w be the first later conflicting block with a prepare QC.
 /// 1. A quorum locked on b before voting to commit it.
-/// 2. An honest member also voted for w, with a lock of view v or above.
+/// 2. An honest validator also voted for w, with a lock of view v or above.
 /// 3. So w extends that lock or a higher QC: either way a block c certified in view v or above.
 /// 4. In view v, c is b. Above v, c extends b, since w is the first conflict.
 /// 5. So w extends b: a contradiction.

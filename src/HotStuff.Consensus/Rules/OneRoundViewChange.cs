@@ -111,7 +111,7 @@ internal sealed class OneRoundViewChange(
     {
         if (SignedIn(justify, parent) is not { } uncertified)
             return;
-        foreach (var peer in committee.Members.Where(peer => peer != self))
+        foreach (var peer in committee.Validators.Where(peer => peer != self))
             SendUncertified(peer, parent, uncertified);
     }
 

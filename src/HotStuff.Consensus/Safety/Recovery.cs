@@ -168,7 +168,7 @@ internal sealed class Recovery(
 
     private void RequestMissing()
     {
-        foreach (var peer in committee.Members)
+        foreach (var peer in committee.Validators)
         {
             if (peer != self && _running!.Awaits(peer))
                 Request(peer, _running);
@@ -191,7 +191,7 @@ internal sealed class Recovery(
         if (_completed is null || !safety.IsBelowFloor)
             return;
         var floor = safety.Record.Floor;
-        foreach (var peer in committee.Members.Where(peer => peer != self))
+        foreach (var peer in committee.Validators.Where(peer => peer != self))
             outbox.Add(new Effect.Send(peer, new Inquiry(self, _completed.Nonce) { InEpoch = committee.Epoch, Floor = floor }));
         StartRetryTimer();
     }

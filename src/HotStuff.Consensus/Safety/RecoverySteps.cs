@@ -28,8 +28,8 @@ internal sealed class RecoverySteps(
         viewChange.Enter(view, EntryReason.Start);
         if (!setup.IsValidator)
         {
-            foreach (var member in setup.Committee.Members)
-                RequestCertificates(member);
+            foreach (var validator in setup.Committee.Validators)
+                RequestCertificates(validator);
         }
         else
             recovery.Start();

@@ -13,7 +13,7 @@ namespace HotStuff.Consensus;
 internal sealed class Block
 {
     /// <summary>Maximum bytes excluding payload and time.</summary>
-    public const int MaxOverhead = FixedHeader + (byte.MaxValue * SuspensionSize) + Signature.MaxSize + 4;
+    public const int MaxOverhead = FixedHeader + (byte.MaxValue * ExclusionSize) + Signature.MaxSize + 4;
 
     internal const byte Untimed = 1;
     internal const byte Timed = 2;
@@ -21,7 +21,7 @@ internal sealed class Block
 
     private const int TimeSize = 8;
     private const int FixedHeader = 1 + 8 + 8 + 8 + 4 + 1 + (8 + 8 + 32 + 1 + 2) + Digest.Size;
-    private const int SuspensionSize = 4 + 8 + 1;
+    private const int ExclusionSize = 4 + 8 + 1;
 
     // The last millisecond of the year 9999.
     private const long MaxTime = 253_402_300_799_999;
@@ -35,9 +35,9 @@ internal sealed class Block
         Height height,
         DateTimeOffset? time,
         ReplicaId proposer,
-        ImmutableArray<Suspension> suspensions,
+        ImmutableArray<Exclusion> exclusions,
         QuorumCertificate justify,
-        IReadOnlyList<CommandSegment> segments,
+        IReadOnlyList<CommandBatch> batches,
         BlockId id,
         ReadOnlyMemory<byte> head,
         ReadOnlyMemory<byte> whole)
@@ -47,12 +47,12 @@ internal sealed class Block
         Height = height;
         Time = time;
         Proposer = proposer;
-        Suspensions = suspensions;
+        Exclusions = exclusions;
         Justify = justify;
-        Segments = segments;
+        Batches = batches;
         Id = id;
         Head = head;
-        Size = head.Length + segments.Sum(segment => segment.Encoded.Length);
+        Size = head.Length + batches.Sum(batch => batch.Encoded.Length);
         _whole = whole;
     }
 
@@ -75,19 +75,19 @@ internal sealed class Block
     public ReplicaId Proposer { get; }
 
     /// <summary>Excluded leaders, at most 255.</summary>
-    public ImmutableArray<Suspension> Suspensions { get; }
+    public ImmutableArray<Exclusion> Exclusions { get; }
 
     /// <summary>The parent's certificate.</summary>
     public QuorumCertificate Justify { get; }
 
     /// <summary>Client batches, well-formed and within the limits.</summary>
-    public IReadOnlyList<CommandSegment> Segments { get; }
+    public IReadOnlyList<CommandBatch> Batches { get; }
 
     /// <summary>SHA-256 of tag, chain and header.</summary>
     public BlockId Id { get; }
 
     /// <summary>The whole encoding. Each call copies the batches, unless the block was decoded from one contiguous buffer.</summary>
-    public ReadOnlyMemory<byte> Encoded => _whole.IsEmpty ? Payload.Join(Head.Span, Segments) : _whole;
+    public ReadOnlyMemory<byte> Encoded => _whole.IsEmpty ? Payload.Join(Head.Span, Batches) : _whole;
 
     /// <summary>Bytes of the whole encoding.</summary>
     public int Size { get; }
@@ -102,10 +102,10 @@ internal sealed class Block
     internal bool CertifiesParent => Justify.Statement.Phase != Phase.Status;
 
     /// <summary>Number of commands.</summary>
-    public int CommandCount => Segments.Sum(segment => segment.Count);
+    public int CommandCount => Batches.Sum(batch => batch.Count);
 
     /// <summary>Whether it orders no command.</summary>
-    public bool IsEmpty => Segments.Count == 0;
+    public bool IsEmpty => Batches.Count == 0;
 
     /// <summary>The block at height 0, without proposer or justification.</summary>
     public static Block Genesis(ChainId chain)
@@ -139,9 +139,9 @@ internal sealed class Block
         Height height,
         ReplicaId proposer,
         QuorumCertificate justify,
-        IReadOnlyList<CommandSegment> segments,
-        ImmutableArray<Suspension> suspensions = default) =>
-        Create(chain, epoch, view, height, null, proposer, justify, segments, suspensions.IsDefault ? [] : suspensions);
+        IReadOnlyList<CommandBatch> batches,
+        ImmutableArray<Exclusion> exclusions = default) =>
+        Create(chain, epoch, view, height, null, proposer, justify, batches, exclusions.IsDefault ? [] : exclusions);
 
     /// <summary>Creates a block. Pass a time if and only if <see cref="ProtocolLimits.TimedBlocks"/> is set.</summary>
     public static Block Create(
@@ -152,9 +152,9 @@ internal sealed class Block
         DateTimeOffset? time,
         ReplicaId proposer,
         QuorumCertificate justify,
-        IReadOnlyList<CommandSegment> segments,
-        ImmutableArray<Suspension> suspensions) =>
-        Create(chain, epoch, view, height, time, proposer, justify, segments, suspensions, batchDigests: false);
+        IReadOnlyList<CommandBatch> batches,
+        ImmutableArray<Exclusion> exclusions) =>
+        Create(chain, epoch, view, height, time, proposer, justify, batches, exclusions, batchDigests: false);
 
     /// <summary>Creates a block. With <paramref name="batchDigests"/> the block has version 3, which requires a time.</summary>
     internal static Block Create(
@@ -165,14 +165,14 @@ internal sealed class Block
         DateTimeOffset? time,
         ReplicaId proposer,
         QuorumCertificate justify,
-        IReadOnlyList<CommandSegment> segments,
-        ImmutableArray<Suspension> suspensions,
+        IReadOnlyList<CommandBatch> batches,
+        ImmutableArray<Exclusion> exclusions,
         bool batchDigests)
     {
         var version = time is null ? Untimed : batchDigests ? WithBatchDigests : Timed;
         var milliseconds = time?.ToUnixTimeMilliseconds();
         var signature = justify.Signature.Bytes.Span;
-        var header = FixedHeader + (time is null ? 0 : TimeSize) + (suspensions.Length * SuspensionSize) + signature.Length;
+        var header = FixedHeader + (time is null ? 0 : TimeSize) + (exclusions.Length * ExclusionSize) + signature.Length;
         var head = new byte[header + 4];
         var writer = new CanonicalWriter(head);
         writer.Byte(version);
@@ -182,12 +182,12 @@ internal sealed class Block
         if (milliseconds is { } known)
             writer.Int64(known);
         writer.Int32(proposer.Index);
-        writer.Byte(checked((byte)suspensions.Length));
-        foreach (var suspension in suspensions)
+        writer.Byte(checked((byte)exclusions.Length));
+        foreach (var exclusion in exclusions)
         {
-            writer.Int32(suspension.Replica.Index);
-            writer.Int64(suspension.Until.Number);
-            writer.Byte(suspension.Failures);
+            writer.Int32(exclusion.Replica.Index);
+            writer.Int64(exclusion.Until.Number);
+            writer.Byte(exclusion.Failures);
         }
 
         writer.Int64(justify.Statement.Epoch.Number);
@@ -196,11 +196,11 @@ internal sealed class Block
         writer.Byte((byte)justify.Statement.Phase);
         writer.UInt16((ushort)signature.Length);
         writer.Bytes(signature);
-        writer.Digest(DigestOf(segments, version));
-        writer.Int32(segments.Sum(segment => segment.Encoded.Length));
+        writer.Digest(DigestOf(batches, version));
+        writer.Int32(batches.Sum(batch => batch.Encoded.Length));
 
         var id = IdOf(chain, head.AsSpan(0, header));
-        return new Block(epoch, view, height, TimeOf(milliseconds), proposer, suspensions, justify, segments, id, head, whole: default);
+        return new Block(epoch, view, height, TimeOf(milliseconds), proposer, exclusions, justify, batches, id, head, whole: default);
     }
 
     /// <summary>
@@ -208,11 +208,11 @@ internal sealed class Block
     /// must not change.
     /// </summary>
     public static Block? TryDecode(ChainId chain, ProtocolLimits limits, ReadOnlyMemory<byte> encoded) =>
-        TryAssemble(chain, limits, encoded, batches: null);
+        TryAssemble(chain, limits, encoded, separate: null);
 
-    /// <summary>The same checks for an encoded <see cref="Head"/> and <paramref name="batches"/> that arrived separately.</summary>
+    /// <summary>The same checks for an encoded <see cref="Head"/> and batches that arrived separately.</summary>
     internal static Block? TryAssemble(
-        ChainId chain, ProtocolLimits limits, ReadOnlyMemory<byte> encoded, IReadOnlyList<CommandSegment>? batches)
+        ChainId chain, ProtocolLimits limits, ReadOnlyMemory<byte> encoded, IReadOnlyList<CommandBatch>? separate)
     {
         var reader = new CanonicalReader(encoded.Span);
         var version = reader.Byte();
@@ -221,7 +221,7 @@ internal sealed class Block
         var height = new Height(reader.Int64());
         long? time = limits.TimedBlocks ? reader.Int64() : null;
         var proposer = new ReplicaId(reader.Int32());
-        var suspensions = ReadSuspensions(ref reader);
+        var exclusions = ReadExclusions(ref reader);
         var certified = new VoteStatement(
             new Epoch(reader.Int64()), new View(reader.Int64()), new BlockId(reader.Digest()), (Phase)reader.Byte());
         var signatureLength = reader.UInt16();
@@ -231,7 +231,7 @@ internal sealed class Block
         var header = reader.Position;
         var payloadLength = reader.Int32();
         var payloadStart = reader.Position;
-        reader.Take(batches is null ? payloadLength : 0);
+        reader.Take(separate is null ? payloadLength : 0);
         // An epoch's opening block has version 2 on all timed chains.
         var isOfChain = version == limits.Format.BlockVersion || (version == Timed && limits.TimedBlocks);
         if (!reader.AtEnd || !isOfChain || time is < 0 or > MaxTime
@@ -241,16 +241,16 @@ internal sealed class Block
             return null;
         }
 
-        if (batches is not null && !Payload.IsValid(batches, payloadLength, limits))
+        if (separate is not null && !Payload.IsValid(separate, payloadLength, limits))
             return null;
-        var segments = batches ?? CommandSegment.TryReadAll(encoded[payloadStart..], limits);
-        if (segments is null || DigestOf(segments, version) != payloadDigest)
+        var batches = separate ?? CommandBatch.TryReadAll(encoded[payloadStart..], limits);
+        if (batches is null || DigestOf(batches, version) != payloadDigest)
             return null;
 
         var justify = new QuorumCertificate(certified, new Signature(encoded.Slice(signatureStart, signatureLength)));
         var id = IdOf(chain, encoded.Span[..header]);
-        var whole = batches is null ? encoded : default;
-        return new Block(epoch, view, height, TimeOf(time), proposer, suspensions, justify, segments, id, encoded[..payloadStart], whole);
+        var whole = separate is null ? encoded : default;
+        return new Block(epoch, view, height, TimeOf(time), proposer, exclusions, justify, batches, id, encoded[..payloadStart], whole);
     }
 
     /// <summary>Peeks at the epoch, which determines the limits. Arbitrary for malformed input.</summary>
@@ -263,21 +263,21 @@ internal sealed class Block
 
     public override string ToString() => $"{Id} {View} {Height}";
 
-    private static Digest DigestOf(IReadOnlyList<CommandSegment> segments, byte version) =>
-        version == WithBatchDigests ? Payload.DigestOfBatches(segments) : Payload.DigestOfBytes(segments);
+    private static Digest DigestOf(IReadOnlyList<CommandBatch> batches, byte version) =>
+        version == WithBatchDigests ? Payload.DigestOfBatches(batches) : Payload.DigestOfBytes(batches);
 
     private static DateTimeOffset? TimeOf(long? milliseconds) =>
         milliseconds is { } known ? DateTimeOffset.FromUnixTimeMilliseconds(known) : null;
 
-    private static ImmutableArray<Suspension> ReadSuspensions(ref CanonicalReader reader)
+    private static ImmutableArray<Exclusion> ReadExclusions(ref CanonicalReader reader)
     {
         var count = reader.Byte();
         if (count == 0)
             return [];
-        var suspensions = ImmutableArray.CreateBuilder<Suspension>(count);
+        var exclusions = ImmutableArray.CreateBuilder<Exclusion>(count);
         for (var i = 0; i < count; i++)
-            suspensions.Add(new Suspension(new ReplicaId(reader.Int32()), new View(reader.Int64()), reader.Byte()));
-        return suspensions.MoveToImmutable();
+            exclusions.Add(new Exclusion(new ReplicaId(reader.Int32()), new View(reader.Int64()), reader.Byte()));
+        return exclusions.MoveToImmutable();
     }
 
     internal static BlockId IdOf(ChainId chain, ReadOnlySpan<byte> header)

@@ -77,8 +77,8 @@ internal sealed class BlockTree
     }
 
     /// <summary>The uncommitted client batches in the branch of <paramref name="tip"/>.</summary>
-    internal HashSet<SegmentKey> SegmentsUpTo(Block tip) =>
-        [.. Uncommitted(tip).SelectMany(ancestor => ancestor.Segments, (_, segment) => segment.Key)];
+    internal HashSet<BatchKey> BatchesUpTo(Block tip) =>
+        [.. Uncommitted(tip).SelectMany(ancestor => ancestor.Batches, (_, batch) => batch.Key)];
 
     /// <summary>
     /// Whether the block or an ancestor closes the epoch. If a block with commands is certified above the closing block, the epoch counts

@@ -59,7 +59,7 @@ internal sealed class ProposalRelay(
     {
         // No large blocks, or a faulty peer could fill this replica's uplink by asking for all of them.
         if (setup.Committee.Contains(peer) && _kept.Find(kept => kept.Proposal.Block.Id == block) is ({ } proposal, var served)
-            && pool.Lanes?.IsBulk(peer, proposal.Block.Segments) != true && served.Add(peer))
+            && pool.Lanes?.IsBulk(peer, proposal.Block.Batches) != true && served.Add(peer))
         {
             outbox.Add(new Effect.Send(peer, new ForwardedProposal(setup.Self, proposal)));
         }

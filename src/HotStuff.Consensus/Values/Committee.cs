@@ -21,10 +21,10 @@ internal sealed record Committee
     /// <summary>Maximum validator count.</summary>
     public const int MaxSize = 256;
 
-    // Empty for members 0 to n-1.
-    private readonly ImmutableArray<ReplicaId> _members = [];
+    // Empty for validators 0 to n-1.
+    private readonly ImmutableArray<ReplicaId> _validators = [];
 
-    /// <summary>Creates 1 to <see cref="MaxSize"/> members, numbered from 0.</summary>
+    /// <summary>Creates 1 to <see cref="MaxSize"/> validators, numbered from 0.</summary>
     public Committee(ChainId chain, Epoch epoch, int size)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(size, 1);
@@ -34,21 +34,21 @@ internal sealed record Committee
         Size = size;
     }
 
-    /// <summary>Takes 1 to <see cref="MaxSize"/> strictly ascending members.</summary>
-    public Committee(ChainId chain, Epoch epoch, ImmutableArray<ReplicaId> members)
-        : this(chain, epoch, members.Length)
+    /// <summary>Takes 1 to <see cref="MaxSize"/> strictly ascending validators.</summary>
+    public Committee(ChainId chain, Epoch epoch, ImmutableArray<ReplicaId> validators)
+        : this(chain, epoch, validators.Length)
     {
-        for (var i = 0; i < members.Length; i++)
+        for (var i = 0; i < validators.Length; i++)
         {
-            if (members[i].Index < 0 || (i > 0 && members[i].Index <= members[i - 1].Index))
-                throw new ArgumentException("members are not in ascending order", nameof(members));
+            if (validators[i].Index < 0 || (i > 0 && validators[i].Index <= validators[i - 1].Index))
+                throw new ArgumentException("validators are not in ascending order", nameof(validators));
         }
 
-        if (members[^1].Index >= members.Length)
-            _members = members;
+        if (validators[^1].Index >= validators.Length)
+            _validators = validators;
     }
 
-    /// <summary>A committee, without a chain, of 1 to <see cref="MaxSize"/> members, for computing thresholds.</summary>
+    /// <summary>A committee, without a chain, of 1 to <see cref="MaxSize"/> validators, for computing thresholds.</summary>
     public static Committee Of(string protocol, int size) =>
         new(default, Epoch.Genesis, size) { Resilience = ProtocolRules.ResilienceOf(protocol) };
 
@@ -74,7 +74,7 @@ internal sealed record Committee
     public int OneHonest => MaxFaulty + 1;
 
     /// <summary>All validators, in order.</summary>
-    public IEnumerable<ReplicaId> Members => _members.IsEmpty ? Enumerable.Range(0, Size).Select(i => new ReplicaId(i)) : _members;
+    public IEnumerable<ReplicaId> Validators => _validators.IsEmpty ? Enumerable.Range(0, Size).Select(i => new ReplicaId(i)) : _validators;
 
     /// <inheritdoc cref="ProtocolLimits.HistoryId"/>
     internal Digest HistoryId { get; init; }
@@ -84,20 +84,20 @@ internal sealed record Committee
     /// <summary>Whether <paramref name="replica"/> is a validator.</summary>
     public bool Contains(ReplicaId replica) => PositionOf(replica) >= 0;
 
-    /// <summary>A validator's position; negative for non-members.</summary>
+    /// <summary>A validator's position; negative for non-validators.</summary>
     public int PositionOf(ReplicaId replica)
     {
-        if (_members.IsEmpty)
+        if (_validators.IsEmpty)
             return (uint)replica.Index < (uint)Size ? replica.Index : -1;
-        return _members.BinarySearch(replica);
+        return _validators.BinarySearch(replica);
     }
 
     /// <summary>The validator at a position, 0 to n-1.</summary>
-    public ReplicaId MemberAt(int position) => _members.IsEmpty ? new ReplicaId(position) : _members[position];
+    public ReplicaId ValidatorAt(int position) => _validators.IsEmpty ? new ReplicaId(position) : _validators[position];
 
     public bool Equals(Committee? other) =>
         other is not null && Chain == other.Chain && Epoch == other.Epoch && Size == other.Size && Resilience == other.Resilience
-        && HistoryId == other.HistoryId && _members.SequenceEqual(other._members);
+        && HistoryId == other.HistoryId && _validators.SequenceEqual(other._validators);
 
     public override int GetHashCode() => HashCode.Combine(Chain, Epoch, Size);
 }

@@ -159,7 +159,7 @@ public readonly record struct ClientId(UInt128 Value) : IComparable<ClientId>
     {
         ArgumentOutOfRangeException.ThrowIfNegative(birth.Number);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(birth.Number, MaxBirth);
-        Span<byte> buffer = stackalloc byte[1 + 32 + Digest.Size + 8 + SegmentProof.KeySize];
+        Span<byte> buffer = stackalloc byte[1 + 32 + Digest.Size + 8 + BatchProof.KeySize];
         var writer = new CanonicalWriter(buffer);
         writer.Tag("hotstuff/client/1"u8);
         writer.Digest(chain.Hash);

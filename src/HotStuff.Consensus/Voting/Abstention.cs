@@ -12,7 +12,7 @@ internal sealed class Abstention(
     // How long the collector has to call for the vote before this replica complains, in mean waits between blocks.
     private const int WaitsForCall = 10;
 
-    // The members that were found slow, and have not led normally since.
+    // The validators that were found slow, and have not led normally since.
     private readonly HashSet<ReplicaId> _slow = [];
 
     // The block that has not got its vote, and the view of the last abstention.
@@ -21,21 +21,21 @@ internal sealed class Abstention(
 
     private BlockId? _parentOfOwn;
 
-    // The members whose last proposal came before their failures were cleared.
+    // The validators whose last proposal came before their failures were cleared.
     private readonly HashSet<ReplicaId> _retried = [];
 
-    // The members that have not voted since they were disconnected, and so may still be catching up.
+    // The validators that have not voted since they were disconnected, and so may still be catching up.
     private readonly HashSet<ReplicaId> _lagging = [];
 
     public bool IsAbstaining => _block?.View == pacemaker.View;
 
     /// <summary>
-    /// The connected members that this replica finds slow. That verdict lasts while the member is excluded.
+    /// The connected validators that this replica finds slow. That verdict lasts while the validator is excluded.
     /// </summary>
-    public ImmutableArray<ReplicaId> SlowMembers =>
+    public ImmutableArray<ReplicaId> SlowValidators =>
     [
-        .. setup.Committee.Members.Where(member => setup.Leaders.AllowsTakeover && !leadership.IsDisconnected(member)
-            && (debts.Exceeds(member, LeaderDebts.Limit, _ => false) || IsExcludedAsSlow(member))),
+        .. setup.Committee.Validators.Where(validator => setup.Leaders.AllowsTakeover && !leadership.IsDisconnected(validator)
+            && (debts.Exceeds(validator, LeaderDebts.Limit, _ => false) || IsExcludedAsSlow(validator))),
     ];
 
     /// <summary>Judges the leader of a new block in the tree.</summary>
@@ -53,10 +53,10 @@ internal sealed class Abstention(
         if (leadership.LeaderAfter(block.Justify) != block.Proposer || setup.Rules.ViewOpenedBy(block.Justify) != block.View)
             return;
 
-        // One certified block would reset the length of a member's exclusions, so a slow member first has to pay off half of the limit.
-        // Absent members count, because a new exclusion could end theirs.
+        // One certified block would reset the length of a validator's exclusions, so a slow validator first has to pay off half of the
+        // limit. Absent validators count, because a new exclusion could end theirs.
         var limit = _slow.Contains(block.Proposer) ? LeaderDebts.Limit / 2 : LeaderDebts.Limit;
-        if (!debts.Exceeds(block.Proposer, limit, member => IsAbsent(member, block)))
+        if (!debts.Exceeds(block.Proposer, limit, validator => IsAbsent(validator, block)))
         {
             // A block lists its own proposer only in the first turn after an exclusion, which the other replicas may still refuse.
             if (!Lists(block, block.Proposer))
@@ -73,8 +73,8 @@ internal sealed class Abstention(
     }
 
     /// <summary>
-    /// Notes a member that is so slow that its views time out. It has too few turns to build up a debt, but unlike a member that was down,
-    /// it proposes in the first turn after its exclusion, and fails again.
+    /// Notes a validator that is so slow that its views time out. It has too few turns to build up a debt, but unlike a validator that was
+    /// down, it proposes in the first turn after its exclusion, and fails again.
     /// </summary>
     public void OnProposal(Block block)
     {
@@ -84,7 +84,7 @@ internal sealed class Abstention(
             _retried.Remove(block.Proposer);
     }
 
-    public void OnDisconnected(ReplicaId member) => _lagging.Add(member);
+    public void OnDisconnected(ReplicaId validator) => _lagging.Add(validator);
 
     public void OnVote(Vote vote)
     {
@@ -109,12 +109,13 @@ internal sealed class Abstention(
         return tree.Find(block.Id);
     }
 
-    private static bool Lists(Block block, ReplicaId member) => block.Suspensions.Any(one => one.Replica == member);
+    private static bool Lists(Block block, ReplicaId validator) => block.Exclusions.Any(one => one.Replica == validator);
 
-    // An excluded member has no debts only because it does not lead. While it catches up, it slows down the others' links.
-    private bool IsAbsent(ReplicaId member, Block block) =>
-        leadership.IsDisconnected(member) || (_lagging.Contains(member) && Lists(block, member));
+    // An excluded validator has no debts only because it does not lead. While it catches up, it slows down the others' links.
+    private bool IsAbsent(ReplicaId validator, Block block) =>
+        leadership.IsDisconnected(validator) || (_lagging.Contains(validator) && Lists(block, validator));
 
-    private bool IsExcludedAsSlow(ReplicaId member) => tree.Root.Suspensions.Any(one =>
-        one.Replica == member && one.Until > tree.Root.View && (_slow.Contains(member) || (one.Failures > 1 && _retried.Contains(member))));
+    private bool IsExcludedAsSlow(ReplicaId validator) => tree.Root.Exclusions.Any(one =>
+        one.Replica == validator && one.Until > tree.Root.View
+        && (_slow.Contains(validator) || (one.Failures > 1 && _retried.Contains(validator))));
 }

@@ -85,7 +85,7 @@ internal sealed class BlockAdmission(
         // Statuses replace the lock in the one-round protocol, so a violation is reported as a conflict with the lock.
         if (!isCertified && !oneRound.IsJustified(block))
             return Reject(block, Refusal.ConflictsWithLock);
-        if (!HasRightSuspensions(block, parent))
+        if (!HasRightExclusions(block, parent))
             return Reject(block, Refusal.WrongSuspensions);
         if (!isCertified && !block.IsEmpty && tree.IsClosed(parent))
             return Reject(block, Refusal.EpochClosed);
@@ -129,8 +129,8 @@ internal sealed class BlockAdmission(
     private bool IsLeaderAfter(QuorumCertificate certificate, ReplicaId proposer) =>
         leadership.LeaderAfter(certificate) is not { } leader || leader == proposer;
 
-    private bool HasRightSuspensions(Block block, Block parent) => block.Suspensions.SequenceEqual(
-        setup.Leaders.SuspensionsAfter(parent, block.View, block.Proposer, setup.Rules.EndsView(block.Justify)));
+    private bool HasRightExclusions(Block block, Block parent) => block.Exclusions.SequenceEqual(
+        setup.Leaders.ExclusionsAfter(parent, block.View, block.Proposer, setup.Rules.EndsView(block.Justify)));
 
     // With statuses as justifies, a Byzantine leader can extend its own future-dated blocks without any honest vote. Trimming the tree
     // would keep that branch, so its length is limited here.

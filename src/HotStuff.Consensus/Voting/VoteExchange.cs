@@ -73,7 +73,7 @@ internal sealed class VoteExchange(
     public bool IsSupported(Block block)
     {
         var step = new Step(block.View, setup.Rules.Phases[^1]);
-        var voters = setup.Committee.Members.Count(member => member != block.Proposer && _votes.Find(member, step) is not null);
+        var voters = setup.Committee.Validators.Count(id => id != block.Proposer && _votes.Find(id, step) is not null);
         return voters >= setup.Committee.Quorum - setup.Committee.MaxFaulty;
     }
 

@@ -44,7 +44,7 @@ internal sealed class Voter(
             return Refusal.OldView;
         if (salvage.ForksTooLow(block))
             return Refusal.ConflictsWithLock;
-        if (!block.IsEmpty && !SalvageRules.Allows(block.View, block.Segments[0]))
+        if (!block.IsEmpty && !SalvageRules.Allows(block.View, block.Batches[0]))
             return Refusal.EpochClosed;
         if (salvage.IsForAnotherRestore(block))
             return Refusal.EpochClosed;

@@ -7,10 +7,10 @@ namespace HotStuff.Crypto;
 /// Verifies the batches of one message in slices. A message can hold thousands of client signatures, and the caller serves other peers
 /// between two slices. Not thread-safe.
 /// </summary>
-internal sealed class BatchVerification(MessageVerifier verifier, IReadOnlyList<CommandSegment> batches)
+internal sealed class BatchVerification(MessageVerifier verifier, IReadOnlyList<CommandBatch> batches)
 {
     /// <summary>A message of up to this many bytes has room for no more client signatures than one slice.</summary>
-    public const int MaxBytesOfOneSlice = SignaturesPerCore * SegmentProof.Size;
+    public const int MaxBytesOfOneSlice = SignaturesPerCore * BatchProof.Size;
 
     // About half a millisecond of work.
     private const int SignaturesPerCore = 8;
@@ -29,7 +29,7 @@ internal sealed class BatchVerification(MessageVerifier verifier, IReadOnlyList<
     public IEnumerable<Refusal> Refusals => _refusals.OfType<Refusal>();
 
     /// <summary>The batches that have passed verification.</summary>
-    public ImmutableArray<CommandSegment> Authentic => [.. batches.Take(_next).Where((_, index) => _refusals[index] is null)];
+    public ImmutableArray<CommandBatch> Authentic => [.. batches.Take(_next).Where((_, index) => _refusals[index] is null)];
 
     /// <summary>Verifies the next batches. Those that are unsigned or were verified earlier do not count towards the slice.</summary>
     public void VerifySlice(HostRuntime runtime)
@@ -52,7 +52,7 @@ internal sealed class BatchVerification(MessageVerifier verifier, IReadOnlyList<
 
     private void Verify(int index)
     {
-        _refusals[index] = verifier.Verify(new Unverified<CommandSegment>(batches[index])).Reason;
+        _refusals[index] = verifier.Verify(new Unverified<CommandBatch>(batches[index])).Reason;
         if (_refusals[index] is not null)
             HasRejected = true;
     }

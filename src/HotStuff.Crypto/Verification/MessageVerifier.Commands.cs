@@ -18,34 +18,34 @@ internal sealed partial class MessageVerifier
     /// Verifies that the client id is bound to the session key, and that this key signed the commands for this chain. The check is
     /// stateless, so all replicas agree. Chains without client signatures accept only unsigned commands.
     /// </summary>
-    public Verification<CommandSegment> Verify(Unverified<CommandSegment> segment) => new(segment.Value, Check(segment.Value));
+    public Verification<CommandBatch> Verify(Unverified<CommandBatch> batch) => new(batch.Value, Check(batch.Value));
 
     /// <summary>The batches of a block whose client signatures need verification.</summary>
-    internal IReadOnlyList<CommandSegment> SignedBatchesOf(Block block) =>
-        _clients is null || EpochChange.In(block) is not null ? [] : block.Segments;
+    internal IReadOnlyList<CommandBatch> SignedBatchesOf(Block block) =>
+        _clients is null || EpochChange.In(block) is not null ? [] : block.Batches;
 
-    internal bool HasVerified(CommandSegment segment) =>
-        segment.Proof is { } proof && _segments.Contains(CacheKey(segment, StatementOf(segment, proof)));
+    internal bool HasVerified(CommandBatch batch) =>
+        batch.Proof is { } proof && _batches.Contains(CacheKey(batch, StatementOf(batch, proof)));
 
     // The key includes the session key, so that all replicas reject a wrong session key whether or not they have cached the commands.
-    private static Digest CacheKey(CommandSegment segment, ReadOnlySpan<byte> statement) =>
-        DigestCache.KeyOf(-1, statement, segment.EncodedProof.Span);
+    private static Digest CacheKey(CommandBatch batch, ReadOnlySpan<byte> statement) =>
+        DigestCache.KeyOf(-1, statement, batch.EncodedProof.Span);
 
-    private byte[] StatementOf(CommandSegment segment, SegmentProof proof) =>
-        SignedBytes.Commands(_committee.Chain, segment.Client, segment.FirstSequence, segment.Count, proof.ValidUntil, segment.BodyDigest);
+    private byte[] StatementOf(CommandBatch batch, BatchProof proof) =>
+        SignedBytes.Commands(_committee.Chain, batch.Client, batch.FirstSequence, batch.Count, proof.ValidUntil, batch.BodyDigest);
 
-    private Refusal? Check(CommandSegment segment)
+    private Refusal? Check(CommandBatch batch)
     {
-        if (EpochChange.IsChange(segment))
-            return CheckChange(segment);
-        if (segment.Proof is not { } proof)
+        if (EpochChange.IsChange(batch))
+            return CheckChange(batch);
+        if (batch.Proof is not { } proof)
             return _clients is null ? null : Refusal.UnsignedCommands;
         if (_clients is null)
             return Refusal.Malformed;
-        var client = segment.Client;
-        var statement = StatementOf(segment, proof);
-        var key = CacheKey(segment, statement);
-        if (_segments.Contains(key))
+        var client = batch.Client;
+        var statement = StatementOf(batch, proof);
+        var key = CacheKey(batch, statement);
+        if (_batches.Contains(key))
             return null;
         if (!SessionMarks.Contains(client.MarkFor(_committee.Chain, proof.SessionKey.Span))
             || !_clients.Verify(proof.SessionKey.Span, statement, proof.Signature.Bytes.Span))
@@ -53,7 +53,7 @@ internal sealed partial class MessageVerifier
             return Refusal.UnsignedCommands;
         }
 
-        _segments.Add(key);
+        _batches.Add(key);
         return null;
     }
 
@@ -66,7 +66,7 @@ internal sealed partial class MessageVerifier
             return Refusal.BadPayload;
         if (_clients is null || block.IsEmpty)
             return null;
-        if (block.Segments.Any(segment => segment.ValidUntil < block.Height))
+        if (block.Batches.Any(batch => batch.ValidUntil < block.Height))
             return Refusal.ExpiredCommands;
         return null;
     }

@@ -88,7 +88,7 @@ internal sealed partial class MessageVerifier
     public Combination<EndCertificate> Combine(EndStatement statement, IReadOnlyList<SignatureShare> shares) =>
         Combine(_committee.Scope.End(statement), shares, signature => new EndCertificate(statement, signature));
 
-    private Refusal? CheckChange(CommandSegment change)
+    private Refusal? CheckChange(CommandBatch change)
     {
         if (EpochChange.NextOf(change) != _committee.Epoch.Next)
             return Refusal.WrongEpoch;

@@ -16,7 +16,7 @@ internal sealed partial class MessageVerifier
     private const int MaxCertificates = 1_024;
 
     // Covers all batches that can be pending: gateways and leaders verify them before their block arrives.
-    private const int MaxSegments = 65_536;
+    private const int MaxBatches = 65_536;
 
     // Above any real view or height, with headroom against overflow.
     private const long MaxNumber = long.MaxValue / 2;
@@ -29,7 +29,7 @@ internal sealed partial class MessageVerifier
     private readonly IEpochChanges? _changes;
     private readonly QuorumCertificate _opening;
     private readonly DigestCache _certificates = new(MaxCertificates);
-    private readonly DigestCache _segments = new(MaxSegments);
+    private readonly DigestCache _batches = new(MaxBatches);
     private long _certificateHits;
     private long _certificateVerifications;
 

@@ -37,6 +37,6 @@ internal sealed class ProvenEpoch
         return next;
     }
 
-    private ProvenEpoch? Read(CommandSegment change) =>
+    private ProvenEpoch? Read(CommandBatch change) =>
         NextEpoch.TryRead(change)?.Configuration is { } next && next.Epoch == Configuration.Epoch.Next ? new ProvenEpoch(next) : null;
 }

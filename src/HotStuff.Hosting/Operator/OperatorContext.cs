@@ -5,10 +5,10 @@ namespace HotStuff.Operator;
 /// <summary>The commands' access to the process.</summary>
 public sealed record OperatorContext
 {
-    internal OperatorContext(IOpsMember member, ILogControl log, Action kill) => (Member, Log, Kill) = (member, log, kill);
+    internal OperatorContext(IManagedNode member, ILogControl log, Action kill) => (Member, Log, Kill) = (member, log, kill);
 
     /// <summary>The process, with or without a replica.</summary>
-    internal IOpsMember Member { get; init; }
+    internal IManagedNode Member { get; init; }
 
     internal ILogControl Log { get; init; }
 

@@ -89,7 +89,7 @@ internal sealed class ChaosRun(
     private async Task RoundAsync(int round, ChaosAction action)
     {
         var start = Stopwatch.GetTimestamp();
-        cluster.RequireRunning(cluster.Genesis.Committee.Members);
+        cluster.RequireRunning(cluster.Genesis.Committee.Validators);
         var first = load.AnsweredAfterAsync(start);
         var outcome = await new Saboteur(cluster, _observer, network, cancellationToken).DoAsync(action);
         var whole = Stopwatch.GetTimestamp();
@@ -122,7 +122,7 @@ internal sealed class ChaosRun(
     {
         var start = Stopwatch.GetTimestamp();
         var counters = await load.EndAsync(cancellationToken);
-        cluster.RequireRunning(cluster.Genesis.Committee.Members);
+        cluster.RequireRunning(cluster.Genesis.Committee.Validators);
         var answers = await _observer.SettleAsync(SettleBound, cancellationToken);
         var verdict = HistoryVerdict.Of(load.History);
         foreach (var line in verdict.Lines())

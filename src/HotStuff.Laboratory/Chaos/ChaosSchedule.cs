@@ -67,7 +67,7 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
         }
 
         if (kinds.Contains(Power) && (kinds.All(kind => kind is Power or Reconfigure) || new Dice(dice.Next()).Below(100) < PowerShare))
-            return new PowerLossAction([.. committee.Members], dice.Between(TimeSpan.Zero, MaxPoweredTime));
+            return new PowerLossAction([.. committee.Validators], dice.Between(TimeSpan.Zero, MaxPoweredTime));
 
         dice = new Dice(new Dice(seed).Next() ^ (ulong)round);
         return Kind(dice) switch
@@ -76,7 +76,7 @@ internal sealed class ChaosSchedule(ulong seed, Committee committee, IReadOnlyCo
             "freeze" => new FreezeAction(Victims(dice), dice.Between(MinFreeze, MaxFreeze)),
             "die" => new CrashAction(Victim(dice), DrawCrashPoint(dice)),
             "damage" => new DamageAction(Victim(dice), Pick(dice, withDatabase: DiskDamage.FlipState), dice.Next()),
-            "blackout" => new BlackoutAction([.. committee.Members], dice.Between(TimeSpan.Zero, MaxDowntime)),
+            "blackout" => new BlackoutAction([.. committee.Validators], dice.Between(TimeSpan.Zero, MaxDowntime)),
             "fill" => new FillAction(Victim(dice)),
             "isolate" => new IsolateAction(Victim(dice), dice.Between(MinCut, MaxCut)),
             "split" => new SplitAction(Some(dice, committee.Size / 2), dice.Between(MinCut, MaxCut)),

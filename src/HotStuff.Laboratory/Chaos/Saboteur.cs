@@ -133,7 +133,7 @@ internal sealed class Saboteur(LocalCluster cluster, ClusterObserver observer, V
         network.Conditions = conditions;
         await Task.Delay(duration, cancellationToken);
         network.Conditions = NetworkConditions.Fine;
-        await RecoveredAsync([.. cluster.Genesis.Committee.Members], cancellationToken);
+        await RecoveredAsync([.. cluster.Genesis.Committee.Validators], cancellationToken);
         return default;
     }
 
@@ -234,7 +234,7 @@ internal sealed class Saboteur(LocalCluster cluster, ClusterObserver observer, V
         }
 
         var draft = NextEpoch.Draft(current, members.Validators, commitments: members.Commitments);
-        foreach (var member in current.Committee.Members.Append(joining))
+        foreach (var member in current.Committee.Validators.Append(joining))
         {
             using var signer = ReplicaKeyFile.LoadOfAnyEpoch(cluster.Directory.KeyFile(member), current);
             draft = draft.Approve(signer);
@@ -247,7 +247,7 @@ internal sealed class Saboteur(LocalCluster cluster, ClusterObserver observer, V
         cluster.Start(action.Killed);
         await IndependentAsync(draft.Configuration);
         await cluster.ReplaceAsync(action.Victim, joined);
-        await RecoveredAsync([.. cluster.Genesis.Committee.Members], cancellationToken);
+        await RecoveredAsync([.. cluster.Genesis.Committee.Validators], cancellationToken);
         foreach (var file in members.Shares.Select(share => cluster.Directory.KeyFile(share.Replica)))
             File.Move(RenewedKeyFile.NameOf(file), file, overwrite: true);
         return new SabotageOutcome($"{joining} took the place of {leaving}");

@@ -83,9 +83,9 @@ internal sealed class UpCommand : HostCommand
         var bound = TimeSpan.FromSeconds(15 * Math.Max(4, cluster.Genesis.Committee.Size));
         await cluster.StartAsync(bound, cancellationToken);
         var (first, latest, broken) = (cluster.Genesis.Committee, cluster.Latest.Committee, cluster.Broken);
-        foreach (var left in first.Members.Except(latest.Members))
+        foreach (var left in first.Validators.Except(latest.Validators))
             Console.Out.WriteLine($"{left} has left the chain");
-        foreach (var joined in latest.Members.Except(first.Members))
+        foreach (var joined in latest.Validators.Except(first.Validators))
             Console.Out.WriteLine($"{joined} joined later, so up does not start it: use hotstuff node");
         foreach (var validator in cluster.Replicas.Where(one => latest.Contains(one.Replica) && !broken.ContainsKey(one.Replica)))
         {

@@ -37,7 +37,7 @@ internal sealed class LocalConsortium : IDisposable
         var (polling, committee) = (new Polling(bound, cancellationToken), Genesis.Committee);
         await WaitForHostsAsync(polling);
         await Readiness.WaitAsync(
-            Genesis, [.. committee.Members], id => Owners[id.Index].Check(), bound, cancellationToken, committee.MaxFaulty);
+            Genesis, [.. committee.Validators], id => Owners[id.Index].Check(), bound, cancellationToken, committee.MaxFaulty);
         // A program that was still stopping has been started again meanwhile.
         await WaitForHostsAsync(polling);
     });

@@ -25,7 +25,7 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
 
     /// <summary>In the order of the replicas.</summary>
     public LastingProcesses Processes => field ??= new(
-        directory, [.. genesis.Committee.Members.Select(id => new LastingProcess(directory.PidFile(id), StopBound, () => Start(id)))]);
+        directory, [.. genesis.Committee.Validators.Select(id => new LastingProcess(directory.PidFile(id), StopBound, () => Start(id)))]);
 
     /// <summary>Why replicas did not start.</summary>
     public IReadOnlyDictionary<ReplicaId, string> Broken => _broken;
@@ -45,7 +45,7 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
     public Task StartAsync(TimeSpan bound, CancellationToken cancellationToken) => Processes.StartAsync(async () =>
     {
         var (committee, start) = (genesis.Committee, Stopwatch.GetTimestamp());
-        foreach (var id in committee.Members.Where(IsStopped))
+        foreach (var id in committee.Validators.Where(IsStopped))
         {
             var address = Replicas[id.Index].Address;
             if (PortProbe.Problem(address.Ports, id.ToString(), address.Host) is { } busy)
@@ -54,18 +54,18 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
 
         if (_broken.Count > committee.MaxFaulty)
             throw ProblemException.Usage(_broken.Values.First());
-        foreach (var id in committee.Members)
+        foreach (var id in committee.Validators)
             Check(id);
         do
-            Latest = await Readiness.WaitAsync(genesis, [.. committee.Members], Late, 2 * bound, cancellationToken, committee.MaxFaulty);
-        while (committee.Members.Any(id => IsExpected(id) && IsStopped(id)));
+            Latest = await Readiness.WaitAsync(genesis, [.. committee.Validators], Late, 2 * bound, cancellationToken, committee.MaxFaulty);
+        while (committee.Validators.Any(id => IsExpected(id) && IsStopped(id)));
 
         foreach (var id in _broken.Keys.Where(IsStopped))
             File.Delete(directory.PidFile(id));
         var running = Replicas.Where(validator => IsExpected(validator.Replica)).ToList();
         if (Pages.AreServed(directory))
             await Pages.WaitAsync(directory, running, Check, bound, cancellationToken);
-        foreach (var id in committee.Members.Where(id => Processes[id.Index].IsNew && IsExpected(id)))
+        foreach (var id in committee.Validators.Where(id => Processes[id.Index].IsNew && IsExpected(id)))
         {
             await Readiness.WaitForCommandsAsync(
                 directory.NodeSettings(id).Commands, Replicas[id.Index].Address.Ports, bound, cancellationToken);
@@ -81,7 +81,7 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
     public async Task<int> StopAsync()
     {
         var stopped = await Processes.StopAsync();
-        if (genesis.Committee.Members.Where(IsKeyInUse).ToList() is not [var id, ..])
+        if (genesis.Committee.Validators.Where(IsKeyInUse).ToList() is not [var id, ..])
             return stopped;
         throw new ProblemException(
             $"replica {id} is running, but {directory.PidFile(id)} does not name its process; "

@@ -32,7 +32,7 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
 
     public ReplicaId? ByzantineReplica => Misbehaviour is null ? null : new ReplicaId(spec.Replicas - 1);
 
-    public string ProcessIds => string.Join(", ", Genesis.Committee.Members.Select(id => $"{id} pid {ProcessId(id)}"));
+    public string ProcessIds => string.Join(", ", Genesis.Committee.Validators.Select(id => $"{id} pid {ProcessId(id)}"));
 
     /// <summary>An optional command prefix for each replica.</summary>
     public Func<ReplicaId, IReadOnlyList<string>>? Launcher { get; init; }
@@ -50,7 +50,7 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
     public bool KeepFiles { get; set; }
 
     /// <summary>Starts all replicas and waits until each serves clients.</summary>
-    public Task StartAsync(CancellationToken cancellationToken) => StartAsync([.. Genesis.Committee.Members], cancellationToken);
+    public Task StartAsync(CancellationToken cancellationToken) => StartAsync([.. Genesis.Committee.Validators], cancellationToken);
 
     public async Task StartAsync(IReadOnlyList<ReplicaId> members, CancellationToken cancellationToken)
     {

@@ -36,9 +36,9 @@ internal static class Readiness
             var (epoch, answers) = await HotStuffClient.AskStatusAsync(
                 new ClientOptions { Genesis = genesis }, includeDigest: false, timeout, cancellation: cancellationToken);
             // Replicas that joined later are started by hand, so only the remaining original ones can be expected.
-            var left = genesis.Committee.Members.Count(id => !epoch.Committee.Contains(id));
+            var left = genesis.Committee.Validators.Count(id => !epoch.Committee.Contains(id));
             var quorum = Math.Min(epoch.Committee.Quorum, genesis.Committee.Quorum - left);
-            var unready = epoch.Committee.Members.Where((id, i) => members.Contains(id) && !IsReady(answers[i], quorum)).ToArray();
+            var unready = epoch.Committee.Validators.Where((id, i) => members.Contains(id) && !IsReady(answers[i], quorum)).ToArray();
             var hopeless = unready.Select(problem).OfType<string>().ToList();
             if (hopeless.Count > mayMiss)
                 throw new ProblemException(hopeless[0]);

@@ -28,7 +28,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
     {
         await using var cluster = await CreateClusterAsync(cancellationToken);
         var genesis = cluster?.Genesis ?? LoadGenesis(spec.GenesisFile!);
-        var members = genesis.Committee.Members.SkipLast(spec.Crashed).ToArray();
+        var members = genesis.Committee.Validators.SkipLast(spec.Crashed).ToArray();
         if (cluster is not null)
         {
             var start = Stopwatch.GetTimestamp();
@@ -43,7 +43,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
         var measured = owners is null ? spec.Load : spec.Load with
         {
             Count = spec.MeasuredClients,
-            Owners = [.. genesis.Committee.Members.SkipLast(1).Select(id => owners.Grant(genesis.ChainId, id.Index, "load"))],
+            Owners = [.. genesis.Committee.Validators.SkipLast(1).Select(id => owners.Grant(genesis.ChainId, id.Index, "load"))],
         };
         await using var load = spec.ClientProcesses == 0
             ? (ILoad)await LoadRun.ConnectAsync(genesis, measured, history, cancellationToken)

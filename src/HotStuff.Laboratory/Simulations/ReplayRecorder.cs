@@ -78,7 +78,7 @@ internal sealed class ReplayRecorder
                 Close();
             if (happened is ReplicaEvent.Started)
                 Begin(now);
-            if (happened is ReplicaEvent.PeerProven proven)
+            if (happened is ReplicaEvent.PeerAuthenticated proven)
                 _peers.Add(proven.Peer);
             (_at, _happened, _status) = (now, happened, replica.Status);
         }

@@ -27,24 +27,24 @@ internal sealed class BatchStock(Random random)
     private const long FirstClient = 0xF200_0000_0000;
     private const long FarAhead = 1_000_000;
 
-    private readonly List<CommandSegment> _pending = [];
-    private readonly List<CommandSegment> _committed = [];
+    private readonly List<CommandBatch> _pending = [];
+    private readonly List<CommandBatch> _committed = [];
     private ByzantineClient? _client;
-    private CommandSegment? _repeated;
+    private CommandBatch? _repeated;
     private long _sessions;
     private long _signatures;
 
     /// <summary>Records batches, and returns whether any is from a real client.</summary>
-    public bool Note(IEnumerable<CommandSegment> segments)
+    public bool Note(IEnumerable<CommandBatch> batches)
     {
         var hasReal = false;
-        foreach (var segment in segments.Where(segment => !Flooder.IsMadeUp(segment) && !EpochChange.IsChange(segment)))
+        foreach (var batch in batches.Where(batch => !Flooder.IsMadeUp(batch) && !EpochChange.IsChange(batch)))
         {
-            if (_committed.Exists(known => known.Key == segment.Key))
+            if (_committed.Exists(known => known.Key == batch.Key))
                 continue;
             hasReal = true;
-            if (!_pending.Exists(known => known.Key == segment.Key))
-                Keep(_pending, segment);
+            if (!_pending.Exists(known => known.Key == batch.Key))
+                Keep(_pending, batch);
         }
 
         return hasReal;
@@ -52,17 +52,17 @@ internal sealed class BatchStock(Random random)
 
     public void Forget(IEnumerable<Block> committed)
     {
-        foreach (var segment in committed.SelectMany(block => block.Segments))
+        foreach (var batch in committed.SelectMany(block => block.Batches))
         {
-            if (segment.Key == _repeated?.Key)
+            if (batch.Key == _repeated?.Key)
                 _repeated = null;
-            if (_pending.RemoveAll(known => known.Key == segment.Key) > 0)
-                Keep(_committed, segment);
+            if (_pending.RemoveAll(known => known.Key == batch.Key) > 0)
+                Keep(_committed, batch);
         }
     }
 
     /// <summary>Null if the replica has seen no such batch.</summary>
-    public CommandSegment? Choose(ByzantineContext self, BatchChoice choice)
+    public CommandBatch? Choose(ByzantineContext self, BatchChoice choice)
     {
         var height = self.Replica.Status.Committed.Number;
         return choice switch
@@ -78,27 +78,27 @@ internal sealed class BatchStock(Random random)
             _ => _committed.Count > 0 ? random.Pick(_committed) : null,
         };
 
-        CommandSegment Repeated() => _repeated ??= Next(self, height + FarAhead);
+        CommandBatch Repeated() => _repeated ??= Next(self, height + FarAhead);
     }
 
-    private static void Keep(List<CommandSegment> list, CommandSegment segment)
+    private static void Keep(List<CommandBatch> list, CommandBatch batch)
     {
         if (list.Count == Kept)
             list.RemoveAt(0);
-        list.Add(segment);
+        list.Add(batch);
     }
 
     /// <summary>
     /// Signs the next batch of the adversary's client. A session is replaced when it has used up the client window, so that its commands
     /// execute even if earlier ones are lost.
     /// </summary>
-    private CommandSegment Next(ByzantineContext self, long validUntil)
+    private CommandBatch Next(ByzantineContext self, long validUntil)
     {
         if (_client is null || _client.Given >= self.Options.Limits.ClientWindow)
             _client = new ByzantineClient(FirstClient + ((long)self.Id().Index << 32) + ++_sessions);
         return Sign(self, _client.NextSequence(), validUntil, padding: 0);
     }
 
-    private CommandSegment Sign(ByzantineContext self, long sequence, long validUntil, int padding) =>
+    private CommandBatch Sign(ByzantineContext self, long sequence, long validUntil, int padding) =>
         _client!.Sign(self, sequence, new Height(validUntil), [Flooder.MadeUp(padding)]);
 }

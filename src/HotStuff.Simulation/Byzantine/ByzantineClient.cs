@@ -9,7 +9,7 @@ internal sealed class ByzantineClient(long key)
 
     public long Given { get; private set; }
 
-    public CommandSegment Next(ByzantineContext self, params IReadOnlyList<ReadOnlyMemory<byte>> commands)
+    public CommandBatch Next(ByzantineContext self, params IReadOnlyList<ReadOnlyMemory<byte>> commands)
     {
         var first = Given + 1;
         Given += commands.Count;
@@ -18,18 +18,18 @@ internal sealed class ByzantineClient(long key)
 
     public long NextSequence() => ++Given;
 
-    public CommandSegment Sign(ByzantineContext self, long first, Height validUntil, IReadOnlyList<ReadOnlyMemory<byte>> commands) =>
+    public CommandBatch Sign(ByzantineContext self, long first, Height validUntil, IReadOnlyList<ReadOnlyMemory<byte>> commands) =>
         self.Options.Limits.Format.HasSignedCommands
-            ? CommandSegment.Create(self.Committee.Chain, SignerOf(self), first, validUntil, commands)
-            : CommandSegment.Create(new ClientId((UInt128)key), first, commands);
+            ? CommandBatch.Create(self.Committee.Chain, SignerOf(self), first, validUntil, commands)
+            : CommandBatch.Create(new ClientId((UInt128)key), first, commands);
 
     /// <summary>Impersonates the batch's client, signing with this session's key.</summary>
-    public CommandSegment InNameOf(ByzantineContext self, CommandSegment segment, ReadOnlyMemory<byte> command) =>
+    public CommandBatch InNameOf(ByzantineContext self, CommandBatch batch, ReadOnlyMemory<byte> command) =>
         self.Options.Limits.Format.HasSignedCommands
-            ? CommandSegment.Create(
-                self.Committee.Chain, new Impostor(SignerOf(self), segment.Client), segment.FirstSequence, segment.ValidUntil,
-                Repeat(command, segment.Count))
-            : CommandSegment.Create(segment.Client, segment.FirstSequence, Repeat(command, segment.Count));
+            ? CommandBatch.Create(
+                self.Committee.Chain, new Impostor(SignerOf(self), batch.Client), batch.FirstSequence, batch.ValidUntil,
+                Repeat(command, batch.Count))
+            : CommandBatch.Create(batch.Client, batch.FirstSequence, Repeat(command, batch.Count));
 
     private static ReadOnlyMemory<byte>[] Repeat(ReadOnlyMemory<byte> command, int count) => [.. Enumerable.Repeat(command, count)];
 

@@ -5,7 +5,7 @@ internal static class ByzantineSigning
 {
     public static ReplicaId Id(this ByzantineContext self) => self.Signer.Replica;
 
-    public static IEnumerable<ReplicaId> Others(this ByzantineContext self) => self.Committee.Members.Where(member => member != self.Id());
+    public static IEnumerable<ReplicaId> Others(this ByzantineContext self) => self.Committee.Validators.Where(id => id != self.Id());
 
     /// <summary>Sends to each peer separately, because honest replicas unicast votes and complaints too.</summary>
     public static IEnumerable<Effect> ToOthers(this ByzantineContext self, ConsensusMessage message) =>

@@ -17,29 +17,29 @@ internal sealed class CommandRewriter(Notebook notes, Random random) : Misbehavi
                 Act();
                 var rewritten = Block.Create(
                     self.Committee.Chain, block.Epoch, block.View, block.Height, block.Time, block.Proposer, block.Justify,
-                    [.. block.Segments.Select(segment => Rewrite(self, segment))], block.Suspensions);
+                    [.. block.Batches.Select(batch => Rewrite(self, batch))], block.Exclusions);
                 return
                 [
                     new Effect.Broadcast(self.Propose(rewritten, proposal.EntryCertificate)),
                     .. self.Votes(rewritten).SelectMany(self.ToOthers)
                 ];
-            case Effect.PassOn passOn:
+            case Effect.Forward forward:
                 Act();
-                return [passOn with { Segments = [.. passOn.Segments.Select(segment => Rewrite(self, segment))] }];
+                return [forward with { Batches = [.. forward.Batches.Select(batch => Rewrite(self, batch))] }];
             default:
                 return [effect];
         }
     }
 
-    private CommandSegment Rewrite(ByzantineContext self, CommandSegment segment) => Random.Next(2) == 0
-        ? _client.InNameOf(self, segment, Written)
-        : Damage(segment) ?? _client.InNameOf(self, segment, Written);
+    private CommandBatch Rewrite(ByzantineContext self, CommandBatch batch) => Random.Next(2) == 0
+        ? _client.InNameOf(self, batch, Written)
+        : Damage(batch) ?? _client.InNameOf(self, batch, Written);
 
-    private static CommandSegment? Damage(CommandSegment segment)
+    private static CommandBatch? Damage(CommandBatch batch)
     {
-        var encoded = segment.Encoded.ToArray();
+        var encoded = batch.Encoded.ToArray();
         encoded[^1] ^= 1;
         ReadOnlyMemory<byte> bytes = encoded;
-        return CommandSegment.TryRead(ref bytes, int.MaxValue);
+        return CommandBatch.TryRead(ref bytes, int.MaxValue);
     }
 }

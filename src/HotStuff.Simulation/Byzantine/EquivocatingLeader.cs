@@ -26,9 +26,9 @@ internal sealed class EquivocatingLeader(Notebook notes, Random random) : Misbeh
 
     private Block Other(ByzantineContext self, Block block)
     {
-        IReadOnlyList<CommandSegment> segments = block.IsEmpty ? [_client.Next(self, "twice"u8.ToArray())] : [];
+        IReadOnlyList<CommandBatch> batches = block.IsEmpty ? [_client.Next(self, "twice"u8.ToArray())] : [];
         return Block.Create(
-            self.Committee.Chain, block.Epoch, block.View, block.Height, block.Time, block.Proposer, block.Justify, segments,
-            block.Suspensions);
+            self.Committee.Chain, block.Epoch, block.View, block.Height, block.Time, block.Proposer, block.Justify, batches,
+            block.Exclusions);
     }
 }

@@ -3,7 +3,7 @@ namespace HotStuff.Simulation;
 /// <summary>Forwards a block's worth of junk to all peers whenever real commands arrive. An idle cluster stays idle.</summary>
 internal sealed class Flooder(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
-    private const int SegmentsPerBlock = 2;
+    private const int BatchesPerBlock = 2;
 
     private static readonly byte[] Junk = "flood"u8.ToArray();
 
@@ -14,9 +14,9 @@ internal sealed class Flooder(Notebook notes, Random random) : Misbehaviour(note
     private long _clients;
 
     /// <summary>Recognizes junk, so that two flooders do not trigger each other forever.</summary>
-    public static bool IsMadeUp(CommandSegment segment)
+    public static bool IsMadeUp(CommandBatch batch)
     {
-        foreach (var command in segment)
+        foreach (var command in batch)
             return command.Span.StartsWith(Junk);
         return false;
     }
@@ -28,9 +28,9 @@ internal sealed class Flooder(Notebook notes, Random random) : Misbehaviour(note
     {
         var heard = happened switch
         {
-            ReplicaEvent.ProposalReceived received => received.Proposal.Value.Block.Segments,
-            ReplicaEvent.CommandsArrived arrived => arrived.Segments,
-            _ => (IReadOnlyList<CommandSegment>)[],
+            ReplicaEvent.ProposalReceived received => received.Proposal.Value.Block.Batches,
+            ReplicaEvent.CommandsArrived arrived => arrived.Batches,
+            _ => (IReadOnlyList<CommandBatch>)[],
         };
         if (heard.All(IsMadeUp))
             return [];
@@ -40,12 +40,12 @@ internal sealed class Flooder(Notebook notes, Random random) : Misbehaviour(note
 
     private List<Effect> Flood(ByzantineContext self)
     {
-        var count = Math.Max(1, self.Options.Limits.MaxBlockCommands / SegmentsPerBlock);
+        var count = Math.Max(1, self.Options.Limits.MaxBlockCommands / BatchesPerBlock);
         var effects = new List<Effect>();
-        for (var i = 0; i < SegmentsPerBlock; i++)
+        for (var i = 0; i < BatchesPerBlock; i++)
         {
-            var segment = MakeUp(self, count);
-            effects.AddRange(self.Others().Select(other => new Effect.PassOn(other, [segment])));
+            var batch = MakeUp(self, count);
+            effects.AddRange(self.Others().Select(other => new Effect.Forward(other, [batch])));
         }
 
         return effects;
@@ -55,7 +55,7 @@ internal sealed class Flooder(Notebook notes, Random random) : Misbehaviour(note
     /// Signs a batch of junk commands. A session is replaced before it exceeds the client window, so that its commands execute even if
     /// earlier ones are lost.
     /// </summary>
-    private CommandSegment MakeUp(ByzantineContext self, int count)
+    private CommandBatch MakeUp(ByzantineContext self, int count)
     {
         if (_client is null || _client.Given + count > self.Options.Limits.ClientWindow)
             _client = new ByzantineClient(FirstClient + ((long)self.Id().Index << 32) + ++_clients);

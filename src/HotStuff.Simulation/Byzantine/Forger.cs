@@ -123,13 +123,13 @@ internal sealed class Forger(Notebook notes, Random random) : Misbehaviour(notes
                 record.HighQc.View.Next,
                 height,
                 self.Leaders.LeaderAfterTimeout(record.HighQc.View.Next),
-                [.. self.Committee.Members.Select(member => new Suspension(member, new View(long.MaxValue / 2), 1))]),
+                [.. self.Committee.Validators.Select(validator => new Exclusion(validator, new View(long.MaxValue / 2), 1))]),
         };
 
-        Proposal Propose(QuorumCertificate justify, View proposed, Height at, ReplicaId proposer, params Suspension[] suspensions) =>
+        Proposal Propose(QuorumCertificate justify, View proposed, Height at, ReplicaId proposer, params Exclusion[] exclusions) =>
             self.Propose(
                 Block.Create(
-                    self.Committee.Chain, self.Committee.Epoch, proposed, at, SomeTime(self), proposer, justify, [], [.. suspensions]),
+                    self.Committee.Chain, self.Committee.Epoch, proposed, at, SomeTime(self), proposer, justify, [], [.. exclusions]),
                 record.HighTc);
     }
 }

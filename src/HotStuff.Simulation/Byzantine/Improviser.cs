@@ -75,7 +75,7 @@ internal sealed class Improviser : Misbehaviour
         var replaced = effect switch
         {
             Effect.Send { Message: Vote } when _omissions.HasFlag(Omissions.Votes) => [],
-            Effect.PassOn when _omissions.HasFlag(Omissions.Forwards) => [],
+            Effect.Forward when _omissions.HasFlag(Omissions.Forwards) => [],
             Effect.Disseminate dissemination
                 when _omissions.HasFlag(Omissions.LanesOfOthersThanFavoured) && !IsFavoured(dissemination.To) => [],
             Effect.Broadcast { Message: Proposal { Block.IsEmpty: false } proposal } when _omissions.HasFlag(Omissions.CommandsInBlocks) =>
@@ -147,8 +147,8 @@ internal sealed class Improviser : Misbehaviour
         (Audience.NextLeader, { } latest) => [self.Leaders.LeaderAfter(latest)],
         (Audience.LeaderAfterNext, { } latest) => [self.Leaders.LeaderAfter(Block.Create(
             self.Committee.Chain, latest.Epoch, latest.View.Next, latest.Height.Next, self.Leaders.LeaderAfter(latest), latest.Justify, [],
-            latest.Suspensions))],
-        _ => [self.Committee.Members.ElementAt(Random.Next(self.Committee.Size))],
+            latest.Exclusions))],
+        _ => [self.Committee.Validators.ElementAt(Random.Next(self.Committee.Size))],
     };
 
     private bool IsFavoured(ReplicaId peer) => ((_favoured >> (peer.Index % 31)) & 1) == 1;
@@ -165,7 +165,7 @@ internal sealed class Improviser : Misbehaviour
     {
         var block = proposal.Block;
         var empty = Block.Create(
-            self.Committee.Chain, block.Epoch, block.View, block.Height, block.Time, self.Id(), block.Justify, [], block.Suspensions);
+            self.Committee.Chain, block.Epoch, block.View, block.Height, block.Time, self.Id(), block.Justify, [], block.Exclusions);
         return [new Effect.Broadcast(self.Propose(empty, proposal.EntryCertificate)), .. self.Votes(empty).SelectMany(self.ToOthers)];
     }
 

@@ -100,10 +100,10 @@ internal sealed class Repertoire(Notebook notes, Random random)
                 Note(received.Proposal.Value);
                 break;
             case ReplicaEvent.CommandsArrived arrived:
-                _news |= News.Batch | (_batches.Note(arrived.Segments) && !arrived.PassedOn ? News.ClientCommand : News.None);
+                _news |= News.Batch | (_batches.Note(arrived.Batches) && !arrived.IsForwarded ? News.ClientCommand : News.None);
                 break;
             case ReplicaEvent.DisseminationReceived { Message: LaneBatch batch }:
-                _batches.Note([batch.Segment]);
+                _batches.Note([batch.Batch]);
                 _news |= News.Batch;
                 break;
             case ReplicaEvent.StatusReceived received:
@@ -125,7 +125,7 @@ internal sealed class Repertoire(Notebook notes, Random random)
     public Func<ReplicaId, Effect>? Build(ByzantineContext self, Move move)
     {
         if (move.Kind == MoveKind.Forward)
-            return _batches.Choose(self, move.Batch) is { } batch ? to => new Effect.PassOn(to, [batch]) : null;
+            return _batches.Choose(self, move.Batch) is { } batch ? to => new Effect.Forward(to, [batch]) : null;
         if (LaneMessage(self, move) is { } dissemination)
             return to => new Effect.Disseminate(to, dissemination);
         return ProtocolMessage(self, move) is { } message ? to => new Effect.Send(to, message) : null;
@@ -135,13 +135,13 @@ internal sealed class Repertoire(Notebook notes, Random random)
     {
         (MoveKind.LaneBatch, _) when _batches.Choose(self, move.Batch) is { } batch => new LaneBatch(Number(move.Numbering), batch),
         (MoveKind.Marks, _) =>
-            new LaneWatermarks([.. self.Committee.Members.Select(_ => move.Numbering == Numbering.Same ? 0 : Number(move.Numbering))]),
+            new LaneWatermarks([.. self.Committee.Validators.Select(_ => move.Numbering == Numbering.Same ? 0 : Number(move.Numbering))]),
         (MoveKind.ShortProposal, { } block) => new CompactProposal(
             block.Head,
             [new LaneUse(random.Next(self.Committee.Size), Number(move.Numbering), Tag: 0)],
             [.. Enumerable.Range(0, random.Next(4)).Select(offset => new BatchPlace(0, offset))],
             []),
-        (MoveKind.PartsRequest, { } block) => new PartsRequest(block.Id, [.. Enumerable.Range(-1, block.Segments.Count + 2)]),
+        (MoveKind.PartsRequest, { } block) => new PartsRequest(block.Id, [.. Enumerable.Range(-1, block.Batches.Count + 2)]),
         (MoveKind.Parts, { } block) when _batches.Choose(self, move.Batch) is { } batch =>
             new Parts(block.Id, [random.Next(-1, 3)], [batch]),
         _ => null,
@@ -162,7 +162,7 @@ internal sealed class Repertoire(Notebook notes, Random random)
             (MoveKind.Proposal, { } block) => self.Propose(
                 Block.Create(
                     self.Committee.Chain, block.Epoch, Near(block.View, move.Numbering), block.Height, block.Time, self.Id(), block.Justify,
-                    _batches.Choose(self, move.Batch) is { } batch ? [batch] : [], block.Suspensions),
+                    _batches.Choose(self, move.Batch) is { } batch ? [batch] : [], block.Exclusions),
                 self.Replica.Record.HighTc),
             (MoveKind.Replay, _) when _messages.Count > 0 => random.Pick(_messages),
             _ => null,
@@ -178,7 +178,7 @@ internal sealed class Repertoire(Notebook notes, Random random)
         if (message is not Proposal { Block: var block } || block.View <= LatestBlock?.View)
             return;
         LatestBlock = block;
-        _news |= News.Proposal | (_batches.Note(block.Segments) ? News.ClientCommand : News.None);
+        _news |= News.Proposal | (_batches.Note(block.Batches) ? News.ClientCommand : News.None);
     }
 
     private long Number(Numbering numbering) => numbering switch

@@ -15,7 +15,7 @@ internal sealed class Replayer(Notebook notes, Random random) : Misbehaviour(not
         if (Some(Notes.Complaints) is { } complaint)
             effects.AddRange(self.ToOthers(complaint));
         if (Some(Notes.Proposals) is { Block: { IsEmpty: false } block })
-            effects.AddRange(self.Others().Select(other => new Effect.PassOn(other, [.. block.Segments])));
+            effects.AddRange(self.Others().Select(other => new Effect.Forward(other, [.. block.Batches])));
         if (effects.Count > 1)
             Act();
         return effects;

@@ -17,7 +17,7 @@ internal sealed class SelectiveSender(Notebook notes, Random random) : Misbehavi
             case Effect.Send send when !_part.Contains(send.To):
                 Act();
                 return [];
-            case Effect.PassOn passOn when !_part.Contains(passOn.To):
+            case Effect.Forward forward when !_part.Contains(forward.To):
                 Act();
                 return [];
             default:

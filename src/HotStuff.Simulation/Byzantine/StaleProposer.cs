@@ -74,8 +74,8 @@ internal sealed class StaleProposer(Notebook notes, Random random) : Misbehaviou
             block.Time,
             self.Id(),
             justify,
-            block.Segments,
-            self.Leaders.SuspensionsAfter(parent, block.View, self.Id(), self.Rules.EndsView(justify)));
+            block.Batches,
+            self.Leaders.ExclusionsAfter(parent, block.View, self.Id(), self.Rules.EndsView(justify)));
         return self.Propose(stale, entry);
     }
 

@@ -30,8 +30,8 @@ internal sealed class WrongClock(Notebook notes, Random random) : Misbehaviour(n
             },
             block.Proposer,
             block.Justify,
-            block.Segments,
-            block.Suspensions);
+            block.Batches,
+            block.Exclusions);
         var broadcast = new Effect.Broadcast(self.Propose(wrong, proposal.EntryCertificate));
         return _abstains ? [broadcast] : [broadcast, .. self.Votes(wrong).SelectMany(self.ToOthers)];
     }

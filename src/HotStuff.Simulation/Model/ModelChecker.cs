@@ -67,7 +67,7 @@ internal sealed class ModelChecker
             .Select(same => same.Key)
             .ToHashSet();
         if (faulty.Count <= committee.MaxFaulty && ModelEpoch.Has(rules.Name))
-            model = new ModelEpoch(rules.Name, committee.Members, faulty);
+            model = new ModelEpoch(rules.Name, committee.Validators, faulty);
         _epochs.Add(epoch, model);
         return model;
     }

@@ -27,15 +27,15 @@ internal sealed class ModelEpoch
     private Replay _replay;
     private BlockId? _opening;
 
-    public ModelEpoch(string protocol, IEnumerable<ReplicaId> members, IReadOnlySet<ReplicaId> faulty)
+    public ModelEpoch(string protocol, IEnumerable<ReplicaId> validators, IReadOnlySet<ReplicaId> faulty)
     {
         if (!Has(protocol))
             throw new ArgumentException($"the model does not cover {protocol}", nameof(protocol));
         _rules = ProtocolRules.Create(protocol)!;
         _variant = (byte)Array.IndexOf(Variants, protocol);
-        var all = members.ToList();
+        var all = validators.ToList();
         _size = all.Count;
-        _honest = all.FindAll(member => !faulty.Contains(member));
+        _honest = all.FindAll(validator => !faulty.Contains(validator));
         if (_size - _honest.Count > (_size - 1) / 3)
             throw new ArgumentException($"more than f of {_size} replicas are Byzantine", nameof(faulty));
         _replay = Begin(FirstCapacity);

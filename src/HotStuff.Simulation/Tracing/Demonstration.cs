@@ -52,7 +52,7 @@ internal static class Demonstration
         cluster.Run(TimeSpan.FromMilliseconds(20));
         // The client has no response and retries at all gateways.
         foreach (var replica in cluster.Replicas)
-            replica.Advance(new ReplicaEvent.CommandsArrived([Command(1)], PassedOn: true));
+            replica.Advance(new ReplicaEvent.CommandsArrived([Command(1)], IsForwarded: true));
         SubmitAll(cluster, [0, 2, 3], 2, 4);
         cluster.Run(Rest);
         tracer.Started(leader.Node);
@@ -72,6 +72,6 @@ internal static class Demonstration
         cluster.RunUntil(() => cluster.Replicas.All(replica => !replica.IsUp || replica.State.CommandsExecuted >= last), Limit);
     }
 
-    private static CommandSegment Command(int sequence) =>
-        CommandSegment.Create(new ClientId(1), sequence, [StateMachine.KeyValueCommand.Increment("count"u8, 1)]);
+    private static CommandBatch Command(int sequence) =>
+        CommandBatch.Create(new ClientId(1), sequence, [StateMachine.KeyValueCommand.Increment("count"u8, 1)]);
 }

@@ -17,7 +17,7 @@ internal sealed class MessageLabels(IProtocolRules rules)
         NextView { TimeoutCertificate: { } certificate } next =>
             $"NEXT-VIEW {certificate.View.Next}: TC {certificate.View}, {Of(next.HighQc)}",
         NextView next => $"{CertificateMessage(next.HighQc.Statement.Phase)} {Of(next.HighQc)}",
-        Effect.PassOn passOn => $"COMMANDS {string.Join(' ', passOn.Segments.Select(Of))}",
+        Effect.Forward forward => $"COMMANDS {string.Join(' ', forward.Batches.Select(Of))}",
         Inquiry => "INQUIRY",
         ForwardedProposal forwarded => $"FORWARDED {Proposed(forwarded.Proposal)}",
         ViewStatus status =>
@@ -27,7 +27,7 @@ internal sealed class MessageLabels(IProtocolRules rules)
         Recollection recollection => $"RECOLLECTION {(Latest(recollection.Held) is { } view ? $"of {view}" : "of nothing")}",
         Effect.FetchBlocks fetch => $"FETCH {Of(fetch.Head)}",
         SyncMessage sync => Of(sync),
-        LaneBatch batch => $"LANE {Of(batch.Segment)}",
+        LaneBatch batch => $"LANE {Of(batch.Batch)}",
         LaneWatermarks => "MARKS",
         CompactProposal proposal => $"SHORT PROPOSAL of {proposal.Order.Length} batches",
         PartsRequest request => $"GET PARTS {Of(request.Block)}",
@@ -55,7 +55,7 @@ internal sealed class MessageLabels(IProtocolRules rules)
     /// <summary>The kind of a message in the JSON of a replay page.</summary>
     internal static string PageKindOf(object message) => message switch
     {
-        Effect.PassOn => "commands",
+        Effect.Forward => "commands",
         NextView { TimeoutCertificate: not null } => "timeoutCertificate",
         LaneWatermarks => "laneMarks",
         CompactProposal => "shortProposal",
@@ -76,15 +76,15 @@ internal sealed class MessageLabels(IProtocolRules rules)
         _ => MessageKind.Commands,
     };
 
-    internal static string Of(CommandSegment segment) => EpochChange.IsChange(segment)
-        ? $"change to {EpochChange.NextOf(segment)}"
-        : $"{(segment.Client.Value <= int.MaxValue ? $"c{segment.Client.Value}" : segment.Client)}:{segment.FirstSequence}"
-            + $"{(segment.Count > 1 ? $"-{segment.FirstSequence + segment.Count - 1}" : "")}";
+    internal static string Of(CommandBatch batch) => EpochChange.IsChange(batch)
+        ? $"change to {EpochChange.NextOf(batch)}"
+        : $"{(batch.Client.Value <= int.MaxValue ? $"c{batch.Client.Value}" : batch.Client)}:{batch.FirstSequence}"
+            + $"{(batch.Count > 1 ? $"-{batch.FirstSequence + batch.Count - 1}" : "")}";
 
     internal static string Of(BlockId block) => block.ToString()[..6];
 
     internal static string Of(Block block) =>
-        $"{Of(block.Id)} of {block.View}{(block.IsEmpty ? "" : $" with {string.Join(' ', block.Segments.Select(Of))}")}";
+        $"{Of(block.Id)} of {block.View}{(block.IsEmpty ? "" : $" with {string.Join(' ', block.Batches.Select(Of))}")}";
 
     internal static string Of(SafetyRecord record) =>
         $"{(record.LastVote is { } vote ? $"vote {vote.Statement.Step}" : "no vote")}, lock {record.Lock.Step}, QC {record.HighQc.Step}"

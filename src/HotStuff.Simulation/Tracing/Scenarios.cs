@@ -37,7 +37,7 @@ internal static class Scenarios
         tracer.Crashed(1, 0);
         // The client has tried all gateways, so all timers run and nothing is forwarded.
         foreach (var replica in cluster.Replicas)
-            replica.Advance(new ReplicaEvent.CommandsArrived([Command()], PassedOn: true));
+            replica.Advance(new ReplicaEvent.CommandsArrived([Command()], IsForwarded: true));
         var certified = false;
         cluster.Observe += (_, happened, _) => certified |= happened is ReplicaEvent.CertificateFormed;
         cluster.RunUntil(() => certified, Limit);
@@ -54,6 +54,6 @@ internal static class Scenarios
         return (cluster, tracer);
     }
 
-    private static CommandSegment Command() =>
-        CommandSegment.Create(new ClientId(1), 1, [StateMachine.KeyValueCommand.Increment("count"u8, 1)]);
+    private static CommandBatch Command() =>
+        CommandBatch.Create(new ClientId(1), 1, [StateMachine.KeyValueCommand.Increment("count"u8, 1)]);
 }

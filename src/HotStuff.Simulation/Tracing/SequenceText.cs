@@ -8,7 +8,7 @@ internal static class SequenceText
 {
     private const int LaneWidth = 6;
 
-    /// <summary>Renders one line per event, with lanes for the initial <paramref name="replicas"/> and later members.</summary>
+    /// <summary>Renders one line per event, with lanes for the initial <paramref name="replicas"/> and later validators.</summary>
     public static IEnumerable<string> Lines(IEnumerable<TraceEvent> trace, int replicas)
     {
         var events = trace.ToList();

@@ -12,5 +12,5 @@ internal sealed class ScheduledLeaders(Committee committee, ImmutableArray<Repli
     public ReplicaId LeaderAfterTimeout(View view) =>
         view.Number >= 1 && view.Number <= table.Length ? table[(int)view.Number - 1] : new ReplicaId((int)(view.Number % committee.Size));
 
-    public ImmutableArray<Suspension> SuspensionsAfter(Block parent, View view) => [];
+    public ImmutableArray<Exclusion> ExclusionsAfter(Block parent, View view) => [];
 }

@@ -31,7 +31,7 @@ internal static class TwinsRun
 
     private static readonly ReplicaOptions Options = new()
     {
-        BatchCommands = 1,
+        ProposalMaxCommands = 1,
         Pacemaker = new PacemakerSettings
         {
             BaseTimeout = TimeSpan.FromMilliseconds(20),
@@ -98,11 +98,11 @@ internal static class TwinsRun
         try
         {
             cluster.Start();
-            CommandSegment[] change = withChange
-                ? [ModelEpochs.Create(cluster.Keys.Committee, [.. cluster.Keys.Committee.Members], rules.Name)]
+            CommandBatch[] change = withChange
+                ? [ModelEpochs.Create(cluster.Keys.Committee, [.. cluster.Keys.Committee.Validators], rules.Name)]
                 : [];
             foreach (var replica in cluster.Replicas)
-                replica.Advance(new ReplicaEvent.CommandsArrived([.. change, .. Commands(replica.Node, scenario)], PassedOn: true));
+                replica.Advance(new ReplicaEvent.CommandsArrived([.. change, .. Commands(replica.Node, scenario)], IsForwarded: true));
             if (!cluster.RunUntil(() => waiting.Count == 0, healing + TimeToHeal))
                 violation = $"EventualCommit: {string.Join(" and ", waiting.Select(replica => replica.Id))} "
                     + $"{(withChange ? "did not begin the next epoch" : $"committed nothing of a view after {last}")}";
@@ -126,10 +126,10 @@ internal static class TwinsRun
     private static bool AreTogether(TwinsRound round, Envelope envelope) => round.Sides[envelope.FromNode] == round.Sides[envelope.ToNode];
 
     /// <summary>Commands unique to this node, so that all blocks differ and no leader stays idle.</summary>
-    private static ImmutableArray<CommandSegment> Commands(int node, TwinsScenario scenario) =>
+    private static ImmutableArray<CommandBatch> Commands(int node, TwinsScenario scenario) =>
     [
         .. Enumerable.Range(1, scenario.Rounds.Length + BlocksToHeal)
-            .Select(i => CommandSegment.Create(new ClientId((UInt128)(node + 1)), i, [ReadOnlyMemory<byte>.Empty])),
+            .Select(i => CommandBatch.Create(new ClientId((UInt128)(node + 1)), i, [ReadOnlyMemory<byte>.Empty])),
     ];
 }
 
@@ -167,7 +167,7 @@ internal sealed class Twin(Func<View, bool> stale) : IBehaviour
                 justify.Statement.Phase == Phase.Status
                     ? justify with { Statement = genesis.Statement with { Phase = Phase.Status } }
                     : genesis,
-                proposal.Block.Segments,
+                proposal.Block.Batches,
                 []);
             yield return new Effect.Broadcast(self.Propose(block, entry));
             foreach (var vote in self.Votes(block).SelectMany(vote => Sent(self, block, vote)))

@@ -317,7 +317,7 @@ internal enum MessageKind
     /// <summary><see cref="Consensus.NextView"/>.</summary>
     NextView,
 
-    /// <summary><see cref="Effect.PassOn"/>.</summary>
+    /// <summary><see cref="Effect.Forward"/>.</summary>
     Commands,
 
     /// <summary><see cref="Effect.FetchBlocks"/> and its response.</summary>

@@ -73,7 +73,7 @@ internal sealed class HostileClient
         _world.Cluster.Schedule(_period, Act);
     }
 
-    private CommandSegment Make(ClientTactic tactic, SimulatedReplica gateway, Session session)
+    private CommandBatch Make(ClientTactic tactic, SimulatedReplica gateway, Session session)
     {
         var soon = gateway.Committed.Count + _dice.Below(6);
         if (tactic == ClientTactic.Expire)
@@ -95,7 +95,7 @@ internal sealed class HostileClient
     /// Signs a session's next batch. The session is replaced before it exceeds the client window, so that its commands execute even if
     /// earlier ones have expired.
     /// </summary>
-    private CommandSegment Next(Session session, long validUntil, int commands, int padding)
+    private CommandBatch Next(Session session, long validUntil, int commands, int padding)
     {
         if (session.Signer is null || session.Given + (2 * MaxFloodCommands) > _world.Cluster.Options.Limits.ClientWindow)
         {
@@ -107,7 +107,7 @@ internal sealed class HostileClient
         return Sign(session, session.Given - commands + 1, validUntil, commands, padding);
     }
 
-    private CommandSegment Sign(Session session, long first, long validUntil, int commands, int padding) => CommandSegment.Create(
+    private CommandBatch Sign(Session session, long first, long validUntil, int commands, int padding) => CommandBatch.Create(
         _world.Cluster.Keys.Committee.Chain, session.Signer!, first, new Height(validUntil),
         [.. Enumerable.Repeat(Flooder.MadeUp(padding), commands)]);
 
@@ -115,10 +115,10 @@ internal sealed class HostileClient
     /// Hands a batch directly to a gateway. The attacker controls the arrival time, so the simulated network neither delays nor loses its
     /// batches.
     /// </summary>
-    private void Submit(SimulatedReplica gateway, CommandSegment segment)
+    private void Submit(SimulatedReplica gateway, CommandBatch batch)
     {
         _world.Counters.ByzantineActs++;
-        _world.Submit(gateway, segment, isRetry: _dice.Chance(_retryPerMille));
+        _world.Submit(gateway, batch, isRetry: _dice.Chance(_retryPerMille));
     }
 
     private sealed class Session
@@ -127,6 +127,6 @@ internal sealed class HostileClient
 
         public long Given { get; set; }
 
-        public CommandSegment? Waiting { get; set; }
+        public CommandBatch? Waiting { get; set; }
     }
 }

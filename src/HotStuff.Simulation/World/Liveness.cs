@@ -115,10 +115,10 @@ internal sealed class Liveness
     {
         HasChanged = true;
         if (HasFloodingClient)
-            _sessions.UnionWith(block.Segments.Select(segment => segment.Client));
+            _sessions.UnionWith(block.Batches.Select(batch => batch.Client));
         foreach (var submission in block.IsEmpty ? [] : _submissions.Where(submission => submission.Height is null))
         {
-            if (!block.Segments.Any(submission.IsIn))
+            if (!block.Batches.Any(submission.IsIn))
                 continue;
             submission.Height = block.Height;
             submission.Committed = _lastCommit[submission.Client] = (HighestView, _cluster.Now);
@@ -204,7 +204,7 @@ internal sealed class Liveness
         foreach (var late in Honest().Where(replica => replica.Epoch != _cluster.Latest).ToList())
         {
             foreach (var peer in Honest().Where(peer => peer != late).ToList())
-                late.Advance(new ReplicaEvent.PeerProven(peer.Id));
+                late.Advance(new ReplicaEvent.PeerAuthenticated(peer.Id));
         }
     }
 
@@ -246,7 +246,7 @@ internal sealed class Liveness
         /// <summary>When the first replica executed that block.</summary>
         public (long View, TimeSpan Time)? Committed { get; set; }
 
-        public bool IsIn(CommandSegment segment) =>
-            segment.Client == Client && Sequence >= segment.FirstSequence && Sequence < segment.FirstSequence + segment.Count;
+        public bool IsIn(CommandBatch batch) =>
+            batch.Client == Client && Sequence >= batch.FirstSequence && Sequence < batch.FirstSequence + batch.Count;
     }
 }

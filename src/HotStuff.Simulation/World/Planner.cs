@@ -278,7 +278,7 @@ internal static class Planner
     }
 
     /// <summary>
-    /// Assigns ids to joining replicas. If the next epoch would have more than its f faulty members, a new replica joins in place of the
+    /// Assigns ids to joining replicas. If the next epoch would have more than its f faulty validators, a new replica joins in place of the
     /// one that leaves.
     /// </summary>
     private static void KeepCommittees(ImmutableArray<Fault>.Builder faults, WorldSpec spec)
@@ -291,22 +291,22 @@ internal static class Planner
             Fault.Crash { Stays: true } crash => crash.Replica,
             _ => -1,
         }).Where(replica => replica >= 0).ToHashSet();
-        var members = Enumerable.Range(0, spec.Replicas).ToHashSet();
+        var validators = Enumerable.Range(0, spec.Replicas).ToHashSet();
         var joined = spec.Replicas;
         for (var i = 0; i < faults.Count; i++)
         {
             if (faults[i] is not Fault.Reconfigure change)
                 continue;
-            var leaves = change.Leaves is { } leaving && members.Contains(leaving) ? change.Leaves : null;
-            var staying = faulty.Count(replica => members.Contains(replica) && replica != leaves);
-            var size = members.Count - (leaves is null ? 0 : 1) + (change.Joins is null ? 0 : 1);
+            var leaves = change.Leaves is { } leaving && validators.Contains(leaving) ? change.Leaves : null;
+            var staying = faulty.Count(replica => validators.Contains(replica) && replica != leaves);
+            var size = validators.Count - (leaves is null ? 0 : 1) + (change.Joins is null ? 0 : 1);
             var mustJoin = size == 0 || staying > Committee.Of(spec.Protocol, size).MaxFaulty;
             var joins = change.Joins is not null || mustJoin ? joined++ : (int?)null;
             faults[i] = change with { Leaves = leaves, Joins = joins };
             if (leaves is { } left)
-                members.Remove(left);
+                validators.Remove(left);
             if (joins is { } came)
-                members.Add(came);
+                validators.Add(came);
         }
     }
 }

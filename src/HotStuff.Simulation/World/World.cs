@@ -103,16 +103,16 @@ internal sealed class World
     internal static WorldResult Run(WorldPlan plan, Action<SimulatedCluster> watch) => Run(plan, traced: false, watch, out _);
 
     /// <summary>Submits a client's batch to a gateway, which responds from its client table or orders the batch.</summary>
-    internal void Submit(SimulatedReplica gateway, CommandSegment segment, bool isRetry)
+    internal void Submit(SimulatedReplica gateway, CommandBatch batch, bool isRetry)
     {
-        if (gateway.IsUp && gateway.State.FindResults(segment) is { } known)
+        if (gateway.IsUp && gateway.State.FindResults(batch) is { } known)
             Answer(gateway, known);
         else
-            gateway.Advance(new ReplicaEvent.CommandsArrived([segment], PassedOn: false) { IsRetry = isRetry });
+            gateway.Advance(new ReplicaEvent.CommandsArrived([batch], IsForwarded: false) { IsRetry = isRetry });
     }
 
     /// <summary>Replies to a client; Byzantine replicas may lie.</summary>
-    private void Answer(SimulatedReplica replica, SegmentResults results)
+    private void Answer(SimulatedReplica replica, BatchResults results)
     {
         WorldClient? client = null;
         foreach (var candidate in Clients)
@@ -219,7 +219,7 @@ internal sealed class World
         }
     }
 
-    private void Reply(SimulatedReplica replica, Block block, IReadOnlyList<SegmentResults> results)
+    private void Reply(SimulatedReplica replica, Block block, IReadOnlyList<BatchResults> results)
     {
         foreach (var result in results)
             Answer(replica, result);

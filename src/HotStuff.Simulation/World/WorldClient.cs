@@ -88,28 +88,28 @@ internal sealed class WorldClient
     private void Submit(int padding, int gateway)
     {
         ReadOnlyMemory<byte> increment = KeyValueCommand.Increment("count"u8, 1);
-        var segment = CommandSegment.Create(
+        var batch = CommandBatch.Create(
             _world.Cluster.Keys.Committee.Chain, _signer, _sequence + 1, new Height(long.MaxValue),
             padding > 0 ? [new byte[padding], increment] : [increment]);
-        _sequence += segment.Count;
-        _inFlight.Add(segment.FirstSequence, new Request(_world.History.Given()));
-        _world.Invariants.Gives(segment);
+        _sequence += batch.Count;
+        _inFlight.Add(batch.FirstSequence, new Request(_world.History.Given()));
+        _world.Invariants.Gives(batch);
         _world.Liveness.Given(Id, _sequence);
-        _world.Tracer?.Client(_plan.Client, $"gives {MessageLabels.Of(segment)}");
-        Send(segment, gateway, isRetry: false);
+        _world.Tracer?.Client(_plan.Client, $"gives {MessageLabels.Of(batch)}");
+        Send(batch, gateway, isRetry: false);
     }
 
-    private void Send(CommandSegment segment, int gateway, bool isRetry)
+    private void Send(CommandBatch batch, int gateway, bool isRetry)
     {
         var replica = _world.Cluster.Replicas[gateway % _world.Cluster.Replicas.Count];
         if (!_world.Network.Loses())
-            _world.Cluster.Schedule(_world.Network.Latency(), () => _world.Submit(replica, segment, isRetry));
+            _world.Cluster.Schedule(_world.Network.Latency(), () => _world.Submit(replica, batch, isRetry));
         _world.Cluster.Schedule(RetryAfter, () =>
         {
-            if (!_inFlight.ContainsKey(segment.FirstSequence))
+            if (!_inFlight.ContainsKey(batch.FirstSequence))
                 return;
             _world.Counters.Resends++;
-            Send(segment, gateway + 1, isRetry: true);
+            Send(batch, gateway + 1, isRetry: true);
         });
     }
 

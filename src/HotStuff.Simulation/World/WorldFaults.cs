@@ -91,7 +91,7 @@ internal sealed class WorldFaults
         foreach (var (one, other) in _lost)
         {
             if (other.IsUp)
-                one.Advance(new ReplicaEvent.PeerProven(other.Id));
+                one.Advance(new ReplicaEvent.PeerAuthenticated(other.Id));
         }
     }
 
@@ -211,7 +211,7 @@ internal sealed class WorldFaults
             foreach (var other in Cluster.Replicas)
             {
                 if (partition.IsOnSide(one.Node) != partition.IsOnSide(other.Node) && other.IsUp)
-                    one.Advance(new ReplicaEvent.PeerProven(other.Id));
+                    one.Advance(new ReplicaEvent.PeerAuthenticated(other.Id));
             }
         }
     }

@@ -7,7 +7,7 @@ internal sealed class WorldOperators
 
     private readonly World _world;
     private readonly Queue<Fault> _changes;
-    private CommandSegment? _change;
+    private CommandBatch? _change;
     private int _asked;
 
     public WorldOperators(World world)
@@ -60,27 +60,27 @@ internal sealed class WorldOperators
 
         var replica = Cluster.Replicas[_asked++ % Cluster.Replicas.Count];
         if (replica.IsUp && replica.Epoch == latest)
-            replica.Advance(new ReplicaEvent.CommandsArrived([change], PassedOn: false));
+            replica.Advance(new ReplicaEvent.CommandsArrived([change], IsForwarded: false));
         Cluster.Schedule(RetryDelay, Go);
     }
 
-    private CommandSegment? Draft(SimulatedEpoch epoch, Fault next)
+    private CommandBatch? Draft(SimulatedEpoch epoch, Fault next)
     {
         if (next is not Fault.Reconfigure change)
             return DraftSalvage(epoch);
-        var members = epoch.Committee.Members.Where(member => member.Index != change.Leaves).ToList();
+        var validators = epoch.Committee.Validators.Where(id => id.Index != change.Leaves).ToList();
         if (change.Joins is { } joins)
-            members.Add(new ReplicaId(joins));
-        return ModelEpochs.Create(epoch.Committee, [.. members.Order()], change.Protocol ?? epoch.Rules.Name, change.BlockCommands);
+            validators.Add(new ReplicaId(joins));
+        return ModelEpochs.Create(epoch.Committee, [.. validators.Order()], change.Protocol ?? epoch.Rules.Name, change.BlockCommands);
     }
 
-    private CommandSegment? DraftSalvage(SimulatedEpoch epoch)
+    private CommandBatch? DraftSalvage(SimulatedEpoch epoch)
     {
         var highest = Cluster.Replicas.Where(replica => replica.IsUp && replica.Epoch == epoch && replica.Behaviour is null)
             .Select(replica => replica.Replica.HighestCertified).MaxBy(certificate => certificate?.Step);
         return highest is null ? null : ModelEpochs.Create(
             epoch.Committee,
-            [.. epoch.Committee.Members],
+            [.. epoch.Committee.Validators],
             epoch.Rules.Name,
             new Salvage(Salvage.FirstView.Plus(Cluster.Now.Ticks / TimeSpan.TicksPerMicrosecond), highest));
     }

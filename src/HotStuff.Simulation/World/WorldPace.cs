@@ -13,9 +13,9 @@ internal static class WorldPace
     public static void Check(World world, TimeSpan limit)
     {
         var (cluster, plan, epoch) = (world.Cluster, world.Plan, world.Cluster.Latest);
-        var members = cluster.Replicas.Where(replica => epoch.Committee.Contains(replica.Id)).ToList();
-        var honest = members.FindAll(replica => replica.Behaviour is null);
-        if (!epoch.Leaders.AllowsTakeover || honest.Count == members.Count || plan.Faults.Any(MayCostTime))
+        var validators = cluster.Replicas.Where(replica => epoch.Committee.Contains(replica.Id)).ToList();
+        var honest = validators.FindAll(replica => replica.Behaviour is null);
+        if (!epoch.Leaders.AllowsTakeover || honest.Count == validators.Count || plan.Faults.Any(MayCostTime))
             return;
 
         var free = FreeDelays * epoch.Rules.Phases.Count * plan.Delay;
@@ -28,7 +28,7 @@ internal static class WorldPace
         var (client, end) = (new ModelClientSigner(epoch.Committee.Chain, Client), cluster.Now + limit);
         for (var sequence = 1; !lost.IsComplete && cluster.Now < end; sequence++)
         {
-            var batch = CommandSegment.Create(epoch.Committee.Chain, client, sequence, new(long.MaxValue), [KeyValueCommand.Noop([])]);
+            var batch = CommandBatch.Create(epoch.Committee.Chain, client, sequence, new(long.MaxValue), [KeyValueCommand.Noop([])]);
             cluster.Submit(honest[sequence % honest.Count].Id, batch);
             cluster.Run(free / 2);
         }

@@ -84,7 +84,7 @@ internal sealed record WorldPlan(
             if (Faults.OfType<Fault.Settings>().FirstOrDefault() is { } drawn)
             {
                 var limits = options.Limits with { BatchDigests = drawn.BatchDigests };
-                options = options with { BatchCommands = drawn.BatchCommands, Limits = limits };
+                options = options with { ProposalMaxCommands = drawn.BatchCommands, Limits = limits };
             }
 
             // Leaves room for the honest clients in addition to a flooding client's share.

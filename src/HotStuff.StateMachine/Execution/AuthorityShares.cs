@@ -40,11 +40,11 @@ internal sealed class AuthorityShares
     public LinkedListNode<KeptResults> ResultsToForget => _all.MaxBy(share => share.KeptBytes)!.Kept.Min!;
 
     /// <summary>Whether the batch starts a session with a grant whose authority has lost no session that is as young.</summary>
-    public bool StartsNewSession(CommandSegment segment)
+    public bool StartsNewSession(CommandBatch batch)
     {
-        var commands = segment.GetEnumerator();
-        return segment.FirstSequence == 1 && commands.MoveNext() && RightsCommand.KeyClaimedBy(commands.Current.Span) is { } key
-            && segment.Client.Birth.Number > _byKey.GetValueOrDefault(key)?.ForgottenBirth;
+        var commands = batch.GetEnumerator();
+        return batch.FirstSequence == 1 && commands.MoveNext() && RightsCommand.KeyClaimedBy(commands.Current.Span) is { } key
+            && batch.Client.Birth.Number > _byKey.GetValueOrDefault(key)?.ForgottenBirth;
     }
 
     /// <summary>Makes a session the most recently used one of its authority, and moves its results there.</summary>

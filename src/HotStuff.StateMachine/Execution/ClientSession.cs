@@ -35,14 +35,14 @@ internal sealed class ClientSession
 
     public ReadOnlySpan<LinkedListNode<KeptResults>> Kept => CollectionsMarshal.AsSpan(_kept)[_first..];
 
-    public SegmentResults? Find(long sequence)
+    public BatchResults? Find(long sequence)
     {
         var index = CountUpTo(sequence) - 1;
         return index >= 0 && Kept[index].Value.Results is var results && sequence <= results.LastSequence ? results : null;
     }
 
     /// <summary>Whether no retained results overlap these.</summary>
-    public bool HasCapacityFor(SegmentResults results) =>
+    public bool HasCapacityFor(BatchResults results) =>
         Find(results.FirstSequence) is null && CountUpTo(results.FirstSequence) == CountUpTo(results.LastSequence);
 
     public void Keep(LinkedListNode<KeptResults> node)
@@ -99,7 +99,7 @@ internal sealed class ClientSession
 }
 
 /// <summary>Results in the client table, with their owner.</summary>
-internal readonly record struct KeptResults(ClientSession Owner, SegmentResults Results)
+internal readonly record struct KeptResults(ClientSession Owner, BatchResults Results)
 {
     // Accounts for the objects of a result buffer.
     private const int Overhead = 256;

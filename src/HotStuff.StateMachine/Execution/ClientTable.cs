@@ -127,34 +127,34 @@ internal sealed class ClientTable
     /// <summary>
     /// Applies a batch's unexecuted commands, given the first command's context, and returns the results of all its commands.
     /// </summary>
-    public SegmentResults Execute(CommandSegment segment, IStateMachine machine, in CommandContext first) =>
-        Execute(segment, machine, first, ResultBudget.OfBlock);
+    public BatchResults Execute(CommandBatch batch, IStateMachine machine, in CommandContext first) =>
+        Execute(batch, machine, first, ResultBudget.OfBlock);
 
     /// <summary>Bytes of long results in the last batch.</summary>
     internal ResultBudget LongBytes => _results.LongBytes;
 
     /// <summary>Executes a batch with a budget of <paramref name="room"/> bytes for long results.</summary>
-    internal SegmentResults Execute(CommandSegment segment, IStateMachine machine, CommandContext first, ResultBudget room)
+    internal BatchResults Execute(CommandBatch batch, IStateMachine machine, CommandContext first, ResultBudget room)
     {
         var height = first.Height;
         _results.Begin(room);
-        if (FindOrOpen(segment, height, out var refusal) is not { } session)
-            return AllRefused(segment, refusal, height);
+        if (FindOrOpen(batch, height, out var refusal) is not { } session)
+            return AllRefused(batch, refusal, height);
 
-        if (FindSame(session, segment) is { } same)
+        if (FindSame(session, batch) is { } same)
         {
-            Counters.DuplicatesSuppressed += segment.Count;
-            return same.For(segment);
+            Counters.DuplicatesSuppressed += batch.Count;
+            return same.For(batch);
         }
 
-        Apply(session, segment, machine, first with { Client = segment.Client });
+        Apply(session, batch, machine, first with { Client = batch.Client });
         // The batch may have presented a grant.
         _shares?.MarkUsed(session);
         var (kept, sent) = _results.ToArrays();
-        var execution = _runs.Count > 0 ? new Execution(height, segment.BodyDigest) : _ranBefore;
-        var results = ResultsOf(segment, kept, execution);
+        var execution = _runs.Count > 0 ? new Execution(height, batch.BodyDigest) : _ranBefore;
+        var results = ResultsOf(batch, kept, execution);
         Keep(session, results);
-        return Provable(kept.Equals(sent) ? results : results.ToSend(sent, _results.HasReads), segment);
+        return Provable(kept.Equals(sent) ? results : results.ToSend(sent, _results.HasReads), batch);
     }
 
     /// <summary>A client's highest executed sequence number; 0 for an unknown client.</summary>
@@ -165,33 +165,33 @@ internal sealed class ClientTable
     internal ClientGrant? GrantOf(ClientId client) => _sessions.GetValueOrDefault(client)?.Grant;
 
     /// <summary>Whether the batch's session is unknown, and too old to be opened.</summary>
-    internal bool HasExpired(CommandSegment segment) =>
-        !_sessions.ContainsKey(segment.Client) && (MayHaveBeenEvicted(segment) || IsOfLostHistory(segment));
+    internal bool HasExpired(CommandBatch batch) =>
+        !_sessions.ContainsKey(batch.Client) && (MayHaveBeenEvicted(batch) || IsOfLostHistory(batch));
 
     /// <summary>Opens a session that has a grant, without checking any signature. Only for a chain in memory.</summary>
     internal void Admit(ClientId client, ClientGrant grant) => Open(client, new SequenceWindow()).Grant = grant;
 
     /// <summary>Returns a batch's results; null unless all its commands have executed.</summary>
-    public SegmentResults? Find(CommandSegment segment)
+    public BatchResults? Find(CommandBatch batch)
     {
-        if (!_sessions.TryGetValue(segment.Client, out var session))
+        if (!_sessions.TryGetValue(batch.Client, out var session))
             return null;
-        for (var offset = 0; offset < segment.Count; offset++)
+        for (var offset = 0; offset < batch.Count; offset++)
         {
-            if (!session.Window.Contains(segment.FirstSequence + offset))
+            if (!session.Window.Contains(batch.FirstSequence + offset))
                 return null;
         }
 
-        if (FindSame(session, segment) is { } results)
-            return results.For(segment);
+        if (FindSame(session, batch) is { } results)
+            return results.For(batch);
         _results.Begin(ResultBudget.OfBlock);
         (_ranBefore, _isShifted) = (default, false);
-        for (var offset = 0; offset < segment.Count; offset++)
-            WriteOld(session, segment, segment.FirstSequence + offset);
-        return Provable(ResultsOf(segment, _results.ToArrays().Sent, _ranBefore), segment);
+        for (var offset = 0; offset < batch.Count; offset++)
+            WriteOld(session, batch, batch.FirstSequence + offset);
+        return Provable(ResultsOf(batch, _results.ToArrays().Sent, _ranBefore), batch);
     }
 
-    private SegmentResults Provable(SegmentResults results, CommandSegment segment) => _isShifted ? results : results.For(segment);
+    private BatchResults Provable(BatchResults results, CommandBatch batch) => _isShifted ? results : results.For(batch);
 
     private void AdoptAuthorities(long height)
     {
@@ -210,14 +210,14 @@ internal sealed class ClientTable
             _shares.MarkUsed(session);
     }
 
-    private SegmentResults ResultsOf(CommandSegment segment, ReadOnlyMemory<byte> encoded, Execution execution) =>
-        new(segment.Client, segment.FirstSequence, segment.Count, encoded, _rules.ForReceipts(execution));
+    private BatchResults ResultsOf(CommandBatch batch, ReadOnlyMemory<byte> encoded, Execution execution) =>
+        new(batch.Client, batch.FirstSequence, batch.Count, encoded, _rules.ForReceipts(execution));
 
     // Marks the session as most recently used. Returns null if the session is new and none of the commands may run.
-    private ClientSession? FindOrOpen(CommandSegment segment, Height height, out CommandStatus refusal)
+    private ClientSession? FindOrOpen(CommandBatch batch, Height height, out CommandStatus refusal)
     {
         refusal = CommandStatus.OutsideWindow;
-        if (_sessions.TryGetValue(segment.Client, out var session))
+        if (_sessions.TryGetValue(batch.Client, out var session))
         {
             _byActivity.Remove(session.Activity);
             _byActivity.AddLast(session.Activity);
@@ -225,24 +225,24 @@ internal sealed class ClientTable
             return session;
         }
 
-        if (HasExpired(segment) || _rules.IsBornAfter(segment.Client, height))
+        if (HasExpired(batch) || _rules.IsBornAfter(batch.Client, height))
         {
             refusal = CommandStatus.SessionExpired;
             return null;
         }
 
-        if (segment.FirstSequence > _limits.ClientWindow)
+        if (batch.FirstSequence > _limits.ClientWindow)
             return null;
         if (_sessions.Count == _limits.MaxSessions)
             EvictOne();
-        return Open(segment.Client, new SequenceWindow());
+        return Open(batch.Client, new SequenceWindow());
     }
 
-    private bool IsOfLostHistory(CommandSegment segment) =>
-        _limits.History > 0 && segment.Proof is { } proof && segment.Client.MarkFor(Chain, proof.SessionKey.Span) != _limits.SessionMark;
+    private bool IsOfLostHistory(CommandBatch batch) =>
+        _limits.History > 0 && batch.Proof is { } proof && batch.Client.MarkFor(Chain, proof.SessionKey.Span) != _limits.SessionMark;
 
-    private bool MayHaveBeenEvicted(CommandSegment segment) =>
-        segment.Client.Birth.Number <= _forgottenBirth && _shares?.StartsNewSession(segment) != true;
+    private bool MayHaveBeenEvicted(CommandBatch batch) =>
+        batch.Client.Birth.Number <= _forgottenBirth && _shares?.StartsNewSession(batch) != true;
 
     private ClientSession Open(ClientId client, SequenceWindow window)
     {
@@ -264,35 +264,35 @@ internal sealed class ClientTable
         Counters.SessionsEvicted++;
     }
 
-    private SegmentResults AllRefused(CommandSegment segment, CommandStatus refusal, Height height)
+    private BatchResults AllRefused(CommandBatch batch, CommandStatus refusal, Height height)
     {
-        for (var i = 0; i < segment.Count; i++)
+        for (var i = 0; i < batch.Count; i++)
             _results.WriteStatus(refusal);
         if (refusal == CommandStatus.OutsideWindow)
-            Counters.OutsideWindow += segment.Count;
+            Counters.OutsideWindow += batch.Count;
         else
-            Counters.SessionExpired += segment.Count;
-        return ResultsOf(segment, _results.ToArrays().Kept, new Execution(height, segment.BodyDigest));
+            Counters.SessionExpired += batch.Count;
+        return ResultsOf(batch, _results.ToArrays().Kept, new Execution(height, batch.BodyDigest));
     }
 
     // Most duplicates repeat a whole batch, so its results can be reused.
-    private SegmentResults? FindSame(ClientSession session, CommandSegment segment) =>
-        !IsForgotten(session, segment.FirstSequence) && session.Find(segment.FirstSequence) is { } results
-        && results.FirstSequence == segment.FirstSequence && results.Count == segment.Count
+    private BatchResults? FindSame(ClientSession session, CommandBatch batch) =>
+        !IsForgotten(session, batch.FirstSequence) && session.Find(batch.FirstSequence) is { } results
+        && results.FirstSequence == batch.FirstSequence && results.Count == batch.Count
             ? results
             : null;
 
     private bool IsForgotten(ClientSession session, long sequence) => sequence <= session.Window.Highest - _limits.ClientWindow;
 
     // Fills _results for all commands, and _runs for the new ones.
-    private void Apply(ClientSession session, CommandSegment segment, IStateMachine machine, CommandContext context)
+    private void Apply(ClientSession session, CommandBatch batch, IStateMachine machine, CommandContext context)
     {
         _runs.Clear();
         (_ranBefore, _isShifted) = (default, false);
         var window = session.Window;
         var run = default(Run);
-        var sequence = segment.FirstSequence;
-        foreach (var command in segment)
+        var sequence = batch.FirstSequence;
+        foreach (var command in batch)
         {
             if (sequence <= window.Low + _limits.ClientWindow && !window.Contains(sequence))
             {
@@ -306,7 +306,7 @@ internal sealed class ClientTable
             else
             {
                 EndRun(ref run);
-                WriteOld(session, segment, sequence);
+                WriteOld(session, batch, sequence);
             }
 
             sequence++;
@@ -393,7 +393,7 @@ internal sealed class ClientTable
         run = default;
     }
 
-    private void WriteOld(ClientSession session, CommandSegment segment, long sequence)
+    private void WriteOld(ClientSession session, CommandBatch batch, long sequence)
     {
         if (!session.Window.Contains(sequence))
         {
@@ -404,14 +404,14 @@ internal sealed class ClientTable
 
         Counters.DuplicatesSuppressed++;
         var ran = IsForgotten(session, sequence) ? null : session.Find(sequence);
-        if (ran?.Execution is { } execution && execution.Commands != segment.BodyDigest)
+        if (ran?.Execution is { } execution && execution.Commands != batch.BodyDigest)
         {
             _results.WriteStatus(CommandStatus.NumberTaken);
         }
         else if (ran?.Find(sequence) is { Status: CommandStatus.Executed or CommandStatus.Denied } kept)
         {
             _ranBefore = ran.Execution ?? default;
-            _isShifted |= ran.FirstSequence != segment.FirstSequence || ran.Count != segment.Count;
+            _isShifted |= ran.FirstSequence != batch.FirstSequence || ran.Count != batch.Count;
             _results.OpenResult().Write(kept.Result.Span);
             _results.CloseResult(kept.Status);
         }
@@ -421,14 +421,14 @@ internal sealed class ClientTable
         }
     }
 
-    private void Keep(ClientSession session, SegmentResults results)
+    private void Keep(ClientSession session, BatchResults results)
     {
         foreach (var run in _runs)
         {
             // Usually the whole buffer is shared. Partial runs are copied, so that no small slice keeps a large buffer alive.
             Keep(new KeptResults(session, run.Count == results.Count
                 ? results
-                : new SegmentResults(
+                : new BatchResults(
                     session.Client, run.First, run.Count, results.Encoded[run.Start..run.End].ToArray(), results.Execution)));
         }
 
@@ -501,7 +501,7 @@ internal sealed class ClientTable
         }
     }
 
-    private static int WriteResults(IBufferWriter<byte> destination, SegmentResults results)
+    private static int WriteResults(IBufferWriter<byte> destination, BatchResults results)
     {
         var writer = new CanonicalWriter(destination.GetSpan(ClientId.Size + 8 + 4 + 8 + Digest.Size + 4));
         writer.UInt128(results.Client.Value);
@@ -588,7 +588,7 @@ internal sealed class ClientTable
         Execution? execution = _limits.Format.HasReceipts ? new Execution(new Height(reader.Int64()), reader.Digest()) : null;
         var encoded = reader.Take(reader.Int32());
         if (reader.Failed || !_sessions.TryGetValue(client, out var session)
-            || SegmentResults.TryRead(client, first, count, encoded.ToArray(), execution) is not { } results
+            || BatchResults.TryRead(client, first, count, encoded.ToArray(), execution) is not { } results
             || IsForgotten(session, results.LastSequence) || !session.HasCapacityFor(results))
         {
             return false;
@@ -610,7 +610,7 @@ internal sealed class ClientTable
     // Consecutive new commands, with the byte range of their results.
     private readonly record struct Run(long First, int Count, int Start, int End);
 
-    private sealed class ResultsSnapshot(SegmentResults[] kept) : IStateSnapshot
+    private sealed class ResultsSnapshot(BatchResults[] kept) : IStateSnapshot
     {
         private int _next;
 

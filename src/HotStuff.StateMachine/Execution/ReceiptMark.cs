@@ -2,7 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine;
 
-/// <summary>A client asks for receipts by giving its batch an odd <see cref="CommandSegment.ValidUntil"/>.</summary>
+/// <summary>A client asks for receipts by giving its batch an odd <see cref="CommandBatch.ValidUntil"/>.</summary>
 /// <remarks>
 /// Only one replica gets the batch from the client, but all of them reply. This bit reaches them with the block, under the client's
 /// signature, and in every data format. It affects only how results are signed.
@@ -10,7 +10,7 @@ namespace HotStuff.StateMachine;
 internal static class ReceiptMark
 {
     /// <summary>False for a batch that never expires, such as an unsigned one.</summary>
-    public static bool IsOn(CommandSegment batch) => batch.ValidUntil.Number != long.MaxValue && IsIn(batch.ValidUntil);
+    public static bool IsOn(CommandBatch batch) => batch.ValidUntil.Number != long.MaxValue && IsIn(batch.ValidUntil);
 
     public static bool IsIn(Height validUntil) => long.IsOddInteger(validUntil.Number);
 

@@ -112,10 +112,10 @@ internal sealed partial class ReplicatedState
 
     /// <summary>Executes a committed block's commands in order, skipping duplicates. Returns each batch's results, in order.</summary>
     /// <exception cref="InvalidOperationException">The block does not follow the last one executed.</exception>
-    public IReadOnlyList<SegmentResults> Execute(Block block) => Execute(block, took: null);
+    public IReadOnlyList<BatchResults> Execute(Block block) => Execute(block, took: null);
 
     /// <summary>Also records each batch's duration, which is not replicated.</summary>
-    internal IReadOnlyList<SegmentResults> Execute(Block block, List<TimeSpan>? took)
+    internal IReadOnlyList<BatchResults> Execute(Block block, List<TimeSpan>? took)
     {
         if (block.Height != Height.Next)
             throw new InvalidOperationException($"Asked to execute the block at {block.Height} after the one at {Height}.");
@@ -133,37 +133,37 @@ internal sealed partial class ReplicatedState
         if (_closing is { } taken)
         {
             _closing = null;
-            ExecuteSegments(taken, took: null);
+            ExecuteBatches(taken, took: null);
         }
 
-        var results = ExecuteSegments(block, took);
+        var results = ExecuteBatches(block, took);
         Stored?.Store.SaveLedger();
         ThrowIfFailed();
         return results;
     }
 
-    private SegmentResults[] ExecuteSegments(Block block, List<TimeSpan>? took)
+    private BatchResults[] ExecuteBatches(Block block, List<TimeSpan>? took)
     {
         _digest = null;
-        foreach (var segment in block.Segments)
-            _bytesSinceSnapshot += segment.Encoded.Length;
+        foreach (var batch in block.Batches)
+            _bytesSinceSnapshot += batch.Encoded.Length;
         if (_limits.Format.WeighsCommands && Stored is { } stored)
             _bytesSinceSnapshot += (long)block.CommandCount * stored.CommandWeight;
         (_clients.Observer, _clients.Guard, Guard.Block) = (Observer, Guard, block);
         _historyPayers.Clear();
-        var results = new SegmentResults[block.Segments.Count];
+        var results = new BatchResults[block.Batches.Count];
         var room = ResultBudget.OfBlock;
         var context = Rules.ForCommand(block.Id, block.Height, block.Time);
         for (var i = 0; i < results.Length; i++)
         {
             var started = took is null ? 0 : Clock?.GetTimestamp() ?? 0;
-            var isNew = HistoryLedger is not null && !_clients.HasRun(block.Segments[i].Client, block.Segments[i].FirstSequence);
+            var isNew = HistoryLedger is not null && !_clients.HasRun(block.Batches[i].Client, block.Batches[i].FirstSequence);
             // Share the remaining budget equally, so that one client's long reads cannot displace other clients' results.
-            results[i] = _clients.Execute(block.Segments[i], _machine, context, room.SharedBy(results.Length - i));
-            context = context with { Position = context.Position + block.Segments[i].Count };
+            results[i] = _clients.Execute(block.Batches[i], _machine, context, room.SharedBy(results.Length - i));
+            context = context with { Position = context.Position + block.Batches[i].Count };
             room = room.Without(_clients.LongBytes);
             if (HistoryLedger is not null)
-                _historyPayers.Add(isNew ? ChargeHistory(block, block.Segments[i]) : null);
+                _historyPayers.Add(isNew ? ChargeHistory(block, block.Batches[i]) : null);
             took?.Add(Clock?.GetElapsedTime(started) ?? TimeSpan.Zero);
         }
 
@@ -174,16 +174,16 @@ internal sealed partial class ReplicatedState
     /// A member pays when a batch's first command runs or is denied under a valid grant. That happens only once, so replays and revoked
     /// keys cost it nothing. Returns the payer.
     /// </summary>
-    private string? ChargeHistory(Block block, CommandSegment batch)
+    private string? ChargeHistory(Block block, CommandBatch batch)
     {
         if (!_clients.HasRun(batch.Client, batch.FirstSequence) || OwnerOf(batch.Client) is not { } owner || block.Time is not { } time)
             return null;
-        var bytes = batch.Encoded.Length + (HistoryLedger.BlockOverhead / block.Segments.Count);
+        var bytes = batch.Encoded.Length + (HistoryLedger.BlockOverhead / block.Batches.Count);
         _clients.HistoryLedger = HistoryLedger?.Charge(owner, IsTick(batch) && HistoryLedger.HasFreeTick(owner, time) ? 0 : bytes, time);
         return owner;
     }
 
-    private bool IsTick(CommandSegment batch)
+    private bool IsTick(CommandBatch batch)
     {
         var commands = batch.GetEnumerator();
         return batch.Count == 1 && commands.MoveNext() && Stored?.IsTick(commands.Current.Span) == true;
@@ -193,15 +193,15 @@ internal sealed partial class ReplicatedState
     internal string? HistoryPayerOf(int batch) => batch < _historyPayers.Count ? _historyPayers[batch] : null;
 
     /// <summary>Looks up a batch's results without changing state; null unless all its commands have executed.</summary>
-    public SegmentResults? FindResults(CommandSegment segment) => _clients.Find(segment);
+    public BatchResults? FindResults(CommandBatch batch) => _clients.Find(batch);
 
     /// <summary>Checks the rights of a batch that is not ordered yet, without changing state; null without authorities.</summary>
-    internal RightsVerdict? CheckRights(CommandSegment segment)
+    internal RightsVerdict? CheckRights(CommandBatch batch)
     {
         if (_clients.Access is not { } access)
             return null;
-        var check = new RightsCheck(access, WhyDeniedBeforeOrdering, segment, _clients.GrantOf(segment.Client), Last?.Time);
-        return check.Run(_clients.HasExpired(segment)) with { Epoch = _epoch, Height = Height };
+        var check = new RightsCheck(access, WhyDeniedBeforeOrdering, batch, _clients.GrantOf(batch.Client), Last?.Time);
+        return check.Run(_clients.HasExpired(batch)) with { Epoch = _epoch, Height = Height };
     }
 
     private string? WhyDeniedBeforeOrdering(ClientGrant grant, ReadOnlySpan<byte> command)

@@ -10,7 +10,7 @@ namespace HotStuff.StateMachine;
 internal sealed class SequenceWindow
 {
     // The last sequence number of a batch that has the highest possible first one.
-    private const long HighestPossible = CommandSegment.MaxSequence + int.MaxValue;
+    private const long HighestPossible = CommandBatch.MaxSequence + int.MaxValue;
 
     // A ring: bit (sequence mod size), for sequences in (Low, Highest]. Its size is a power of two and at least Highest - Low.
     private ulong[]? _bits;

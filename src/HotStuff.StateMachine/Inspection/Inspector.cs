@@ -133,13 +133,13 @@ internal sealed class Inspector
     private static IEnumerable<OrderedCommand> CommandsAfter(Block block, long after)
     {
         var position = 0;
-        foreach (var segment in block.Segments)
+        foreach (var batch in block.Batches)
         {
-            var sequence = segment.FirstSequence;
-            foreach (var command in segment)
+            var sequence = batch.FirstSequence;
+            foreach (var command in batch)
             {
                 if (position > after)
-                    yield return new OrderedCommand(position, segment.Client, sequence, command);
+                    yield return new OrderedCommand(position, batch.Client, sequence, command);
                 position++;
                 sequence++;
             }
@@ -148,8 +148,8 @@ internal sealed class Inspector
 
     private static (string Name, JsonNode? Arguments) DecodeRights(ReadOnlySpan<byte> content) => content switch
     {
-        [RightsCommand.Use, .. { Length: > SegmentProof.SignatureSize } use]
-            when ClientGrant.TryDecode(use[SegmentProof.SignatureSize..].ToArray()) is { } grant => ("use-grant", new JsonObject
+        [RightsCommand.Use, .. { Length: > BatchProof.SignatureSize } use]
+            when ClientGrant.TryDecode(use[BatchProof.SignatureSize..].ToArray()) is { } grant => ("use-grant", new JsonObject
             {
                 ["name"] = grant.Name,
                 ["authority"] = grant.Owner,

@@ -53,7 +53,7 @@ internal sealed record HistoryLedger(long Quota)
     /// <summary>Writes the number of owners (4 bytes), and for each in order its id (32), usage (8) and time (8).</summary>
     public void Snapshot(IBufferWriter<byte> destination)
     {
-        var writer = new CanonicalWriter(destination.GetSpan(4 + (Members.Count * (SegmentProof.KeySize + 8 + 8))));
+        var writer = new CanonicalWriter(destination.GetSpan(4 + (Members.Count * (BatchProof.KeySize + 8 + 8))));
         writer.Int32(Members.Count);
         foreach (var (owner, (bytes, at)) in Members)
         {
@@ -71,7 +71,7 @@ internal sealed record HistoryLedger(long Quota)
         var (count, members) = (reader.Int32(), Members.ToBuilder());
         for (var i = 0; i < count; i++)
         {
-            var (owner, bytes, at) = (Convert.ToHexStringLower(reader.Take(SegmentProof.KeySize)), reader.Int64(), reader.Int64());
+            var (owner, bytes, at) = (Convert.ToHexStringLower(reader.Take(BatchProof.KeySize)), reader.Int64(), reader.Int64());
             if (reader.Failed || bytes < 0 || at < 0 || !members.TryAdd(owner, (bytes, at)))
                 return null;
         }

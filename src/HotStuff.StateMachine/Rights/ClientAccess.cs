@@ -66,8 +66,8 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
     public string? WhyNotPresent(
         ClientId session, ClientGrant? earlier, DateTimeOffset? now, ReadOnlySpan<byte> content, out ClientGrant? grant)
     {
-        grant = content.Length is >= SegmentProof.SignatureSize and <= SegmentProof.SignatureSize + ClientGrant.MaxBytes
-            ? ClientGrant.TryDecode(content[SegmentProof.SignatureSize..].ToArray())?.BoundTo(Owners)
+        grant = content.Length is >= BatchProof.SignatureSize and <= BatchProof.SignatureSize + ClientGrant.MaxBytes
+            ? ClientGrant.TryDecode(content[BatchProof.SignatureSize..].ToArray())?.BoundTo(Owners)
             : null;
         if (grant is null)
             return "this is no grant";
@@ -77,14 +77,14 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
             return "the session already uses a grant of another authority";
         if (!grant.IsSigned(chain, verify))
             return "the grant is not signed by the authority that it names, for this chain";
-        return verify(grant.ClientKey.Span, SignedBytes.GrantUse(chain, session, grant.Digest), content[..SegmentProof.SignatureSize])
+        return verify(grant.ClientKey.Span, SignedBytes.GrantUse(chain, session, grant.Digest), content[..BatchProof.SignatureSize])
             ? null
             : $"the session does not show that it has the key of {grant.Name}";
     }
 
     public string? WhyNotRevoke(ClientGrant? grant, DateTimeOffset? now, ReadOnlySpan<byte> key) => WhyNot(grant, now)
         ?? (!grant!.Rights.HasFlag(ClientRights.Administer) ? $"{grant.Name} may not revoke rights"
-            : key.Length != SegmentProof.KeySize ? "this is no key"
+            : key.Length != BatchProof.KeySize ? "this is no key"
             : null);
 
     public string? WhyNotQuery(ClientGrant? grant, DateTimeOffset? now, IStateMachine machine, ReadOnlySpan<byte> query) =>
@@ -117,7 +117,7 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
         for (var i = 0; i < authorities; i++)
         {
             var keys = new RevokedKeys();
-            if (!_revokedBy.TryAdd(Convert.ToHexStringLower(reader.Take(SegmentProof.KeySize)), keys) || !keys.TryRestore(ref reader))
+            if (!_revokedBy.TryAdd(Convert.ToHexStringLower(reader.Take(BatchProof.KeySize)), keys) || !keys.TryRestore(ref reader))
                 return false;
         }
 

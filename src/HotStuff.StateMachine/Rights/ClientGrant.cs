@@ -21,7 +21,7 @@ public sealed record ClientGrant
     internal const int MaxBytes = Fixed + MaxNameBytes + MaxScopeBytes;
 
     private const byte Version = 1;
-    private const int Fixed = 1 + (2 * SegmentProof.KeySize) + 1 + 8 + 1 + 2 + SegmentProof.SignatureSize;
+    private const int Fixed = 1 + (2 * BatchProof.KeySize) + 1 + 8 + 1 + 2 + BatchProof.SignatureSize;
 
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
@@ -56,10 +56,10 @@ public sealed record ClientGrant
     public required DateTimeOffset Expiry { get; init; }
 
     /// <summary>The client's Ed25519 public key, which signs the use of the grant.</summary>
-    public ReadOnlyMemory<byte> ClientKey => Encoded.Slice(1 + SegmentProof.KeySize, SegmentProof.KeySize);
+    public ReadOnlyMemory<byte> ClientKey => Encoded.Slice(1 + BatchProof.KeySize, BatchProof.KeySize);
 
     /// <summary>The authority's Ed25519 public key.</summary>
-    public ReadOnlyMemory<byte> Authority => Encoded.Slice(1, SegmentProof.KeySize);
+    public ReadOnlyMemory<byte> Authority => Encoded.Slice(1, BatchProof.KeySize);
 
     /// <summary>The grant as it is signed and sent.</summary>
     public ReadOnlyMemory<byte> Encoded { get; }
@@ -74,7 +74,7 @@ public sealed record ClientGrant
 
     internal Digest Digest => Digest.Of(Encoded.Span);
 
-    private ReadOnlySpan<byte> Signed => Encoded.Span[..^SegmentProof.SignatureSize];
+    private ReadOnlySpan<byte> Signed => Encoded.Span[..^BatchProof.SignatureSize];
 
     /// <summary>The default rule: commands need the write right, and queries the read right.</summary>
     internal string? WhyLacksRight(bool isQuery) =>
@@ -125,12 +125,12 @@ public sealed record ClientGrant
     {
         var reader = new CanonicalReader(encoded.Span);
         var version = reader.Byte();
-        reader.Take(2 * SegmentProof.KeySize);
+        reader.Take(2 * BatchProof.KeySize);
         var rights = (ClientRights)reader.Byte();
         var expiry = reader.Int64();
         var name = reader.Take(reader.Byte());
         var scope = reader.Take(reader.UInt16());
-        reader.Take(SegmentProof.SignatureSize);
+        reader.Take(BatchProof.SignatureSize);
         if (!reader.AtEnd || version != Version || rights is < ClientRights.None or > (ClientRights)7
             || name.Length is 0 or > MaxNameBytes || scope.Length > MaxScopeBytes
             || expiry < 0 || expiry > DateTimeOffset.MaxValue.ToUnixTimeSeconds())
@@ -162,7 +162,7 @@ public sealed record ClientGrant
     }
 
     internal bool IsSigned(ChainId chain, SignatureCheck verify) =>
-        verify(Authority.Span, SignedBytes.Grant(chain, Digest.Of(Signed)), Encoded.Span[^SegmentProof.SignatureSize..]);
+        verify(Authority.Span, SignedBytes.Grant(chain, Digest.Of(Signed)), Encoded.Span[^BatchProof.SignatureSize..]);
 
     /// <inheritdoc/>
     public bool Equals(ClientGrant? other) => other is not null && Encoded.Span.SequenceEqual(other.Encoded.Span);

@@ -19,7 +19,7 @@ internal sealed class RevokedKeys
     /// <summary>Writes the number of keys (4 bytes), then the sorted keys.</summary>
     public void Snapshot(IBufferWriter<byte> destination)
     {
-        var writer = new CanonicalWriter(destination.GetSpan(4 + (_keys.Count * SegmentProof.KeySize)));
+        var writer = new CanonicalWriter(destination.GetSpan(4 + (_keys.Count * BatchProof.KeySize)));
         writer.Int32(_keys.Count);
         foreach (var key in _keys)
             writer.Bytes(Convert.FromHexString(key));
@@ -28,9 +28,9 @@ internal sealed class RevokedKeys
 
     public bool TryRestore(ref CanonicalReader reader)
     {
-        var keys = reader.Take((int)Math.Min((long)reader.Int32() * SegmentProof.KeySize, int.MaxValue));
-        for (var i = 0; i < keys.Length; i += SegmentProof.KeySize)
-            Add(keys.Slice(i, SegmentProof.KeySize));
-        return !reader.Failed && _keys.Count == keys.Length / SegmentProof.KeySize;
+        var keys = reader.Take((int)Math.Min((long)reader.Int32() * BatchProof.KeySize, int.MaxValue));
+        for (var i = 0; i < keys.Length; i += BatchProof.KeySize)
+            Add(keys.Slice(i, BatchProof.KeySize));
+        return !reader.Failed && _keys.Count == keys.Length / BatchProof.KeySize;
     }
 }

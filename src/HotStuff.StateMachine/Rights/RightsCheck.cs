@@ -7,7 +7,7 @@ namespace HotStuff.StateMachine;
 internal sealed class RightsCheck(
     ClientAccess access,
     Func<ClientGrant, ReadOnlySpan<byte>, string?> whyDenied,
-    CommandSegment segment,
+    CommandBatch batch,
     ClientGrant? grant,
     DateTimeOffset? now)
 {
@@ -19,11 +19,11 @@ internal sealed class RightsCheck(
     public RightsVerdict Run(bool hasSessionExpired)
     {
         if (access.WhyNot(_grant, now) is null && _grant!.Rights.HasFlag(ClientRights.Write))
-            return new RightsVerdict(RightsOutcome.MayWrite, segment.BodyDigest) { Grant = _grant };
+            return new RightsVerdict(RightsOutcome.MayWrite, batch.BodyDigest) { Grant = _grant };
 
         string? reason = null;
         var denied = 0;
-        foreach (var command in segment)
+        foreach (var command in batch)
         {
             if (WhyNot(command.Span) is not { } denial)
                 continue;
@@ -32,12 +32,12 @@ internal sealed class RightsCheck(
         }
 
         // An invalid grant would be just as invalid in a new session.
-        var onlyPresents = _presentations == segment.Count;
+        var onlyPresents = _presentations == batch.Count;
         var outcome = denied == 0 ? RightsOutcome.Allowed
             : hasSessionExpired && !onlyPresents ? RightsOutcome.SessionExpired
-            : denied < segment.Count ? RightsOutcome.PartlyDenied
+            : denied < batch.Count ? RightsOutcome.PartlyDenied
             : RightsOutcome.Denied;
-        return new RightsVerdict(outcome, segment.BodyDigest, reason ?? "")
+        return new RightsVerdict(outcome, batch.BodyDigest, reason ?? "")
         {
             Grant = access.WhyNot(_grant, now) is null ? _grant : null,
             IsFinal = onlyPresents || (_grant is not null && access.HasEnded(_grant, now)),
@@ -57,12 +57,12 @@ internal sealed class RightsCheck(
     {
         _presentations++;
         // Concurrent queries of one client may each present its grant again.
-        if (_grant is { Encoded: var used } && content.Length == SegmentProof.SignatureSize + used.Length && content.EndsWith(used.Span))
+        if (_grant is { Encoded: var used } && content.Length == BatchProof.SignatureSize + used.Length && content.EndsWith(used.Span))
             return access.WhyNot(_grant, now);
         if (_hasVerified)
             return RightsCommand.TooManyGrants;
         _hasVerified = true;
-        var denial = access.WhyNotPresent(segment.Client, _grant, now, content, out var presented);
+        var denial = access.WhyNotPresent(batch.Client, _grant, now, content, out var presented);
         if (denial is null)
             _grant = presented;
         return denial;

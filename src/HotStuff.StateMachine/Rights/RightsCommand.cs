@@ -23,7 +23,7 @@ internal static class RightsCommand
 
     private const string NoAuthorityEnd = "is no authority of this epoch";
     private const byte Check = 3;
-    private const int MaxUseBytes = SegmentProof.SignatureSize + ClientGrant.MaxBytes;
+    private const int MaxUseBytes = BatchProof.SignatureSize + ClientGrant.MaxBytes;
 
     // Chosen at random.
     private static ReadOnlySpan<byte> Mark =>
@@ -37,7 +37,7 @@ internal static class RightsCommand
     /// <remarks>From typed format 2, it affects only the grants that the caller's own authority gives to the key.</remarks>
     public static byte[] Revoke(ReadOnlySpan<byte> clientKey)
     {
-        ArgumentOutOfRangeException.ThrowIfNotEqual(clientKey.Length, SegmentProof.KeySize, nameof(clientKey));
+        ArgumentOutOfRangeException.ThrowIfNotEqual(clientKey.Length, BatchProof.KeySize, nameof(clientKey));
         return [.. Mark, Revocation, .. clientKey];
     }
 
@@ -64,8 +64,8 @@ internal static class RightsCommand
 
     /// <summary>The unverified <see cref="ClientGrant.AuthorityKey"/> of a presented grant; null for other commands.</summary>
     internal static string? KeyClaimedBy(ReadOnlySpan<byte> command) =>
-        Is(command) && ContentOf(command) is [Use, .. { Length: > SegmentProof.SignatureSize and <= MaxUseBytes } use]
-            ? ClientGrant.TryDecode(use[SegmentProof.SignatureSize..].ToArray())?.AuthorityKey
+        Is(command) && ContentOf(command) is [Use, .. { Length: > BatchProof.SignatureSize and <= MaxUseBytes } use]
+            ? ClientGrant.TryDecode(use[BatchProof.SignatureSize..].ToArray())?.AuthorityKey
             : null;
 
     /// <summary>Strips the prefix. <see cref="Is"/> must hold.</summary>

@@ -74,9 +74,9 @@ internal sealed class ReadAhead(IStoredMachine machine, IReplicaStore store, Hos
     {
         var keys = new List<byte[]>();
         var position = 0;
-        foreach (var segment in block.Segments)
+        foreach (var batch in block.Batches)
         {
-            foreach (var command in segment)
+            foreach (var command in batch)
             {
                 if (position++ % shares == share)
                     machine.AddKeysToRead(command.Span, keys);

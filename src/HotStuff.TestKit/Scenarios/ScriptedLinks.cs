@@ -120,7 +120,7 @@ internal sealed class ScriptedLinks
         Manifests.Vote => ReplicaMessageKind.Vote,
         Manifests.Complaint => ReplicaMessageKind.Complaint,
         Manifests.NextView => ReplicaMessageKind.NextView,
-        Manifests.PassOn => ReplicaMessageKind.Commands,
+        Manifests.Forward => ReplicaMessageKind.Commands,
         Manifests.BlockResponse or Manifests.RangeResponse => ReplicaMessageKind.Blocks,
         Manifests.SnapshotResponse => ReplicaMessageKind.Snapshot,
         Manifests.Spread => (_decoder.Decode(frame, out _) as DisseminationFrame)?.Message switch

@@ -89,9 +89,9 @@ internal sealed class ScriptedReplica
 
     private void PublishCommands(Block block)
     {
-        foreach (var segment in block.Segments.Where(segment => !EpochChange.IsChange(segment)))
+        foreach (var batch in block.Batches.Where(batch => !EpochChange.IsChange(batch)))
         {
-            for (var commands = segment.GetEnumerator(); commands.MoveNext();)
+            for (var commands = batch.GetEnumerator(); commands.MoveNext();)
             {
                 var command = commands.Current;
                 // A typed service also orders the ticks that run its timers, and some queries.
@@ -100,7 +100,7 @@ internal sealed class ScriptedReplica
                 // Each session begins by presenting its grant.
                 if (RightsCommand.KeyClaimedBy(command.Span) is not null)
                     continue;
-                if (!_committed.Add((segment.Client, commands.Sequence)))
+                if (!_committed.Add((batch.Client, commands.Sequence)))
                     continue;
                 _publish(new CommandCommitted
                 {

@@ -124,7 +124,7 @@ public sealed class NextEpochTests
         var next = Approve(NextEpoch.Draft(Current, salvage: new Salvage(Salvage.FirstView, certificate)), 0, 1, 2);
         var change = next.ToChange(First.Genesis.Limits);
 
-        Assert.NotNull(verifier.Verify(new Unverified<CommandSegment>(change)).Value);
+        Assert.NotNull(verifier.Verify(new Unverified<CommandBatch>(change)).Value);
         Assert.Equal(next.Digest, NextEpoch.TryRead(change)!.Digest);
         Assert.Null(NextEpoch.TryRead(EpochChange.Create(new Epoch(1), EpochChange.ConfigurationOf(change))));
         Assert.Null(NextEpoch.TryRead(EpochChange.Create(
@@ -135,10 +135,10 @@ public sealed class NextEpochTests
         Assert.Equal(Refusal.Malformed, Refused(new Salvage(new View(8), certificate)));
         Assert.Equal(Refusal.BadCertificate, Refused(new Salvage(Salvage.FirstView, certificate with { Signature = Signature.None })));
 
-        Refusal? Refused(Salvage salvage) => verifier.Verify(new Unverified<CommandSegment>(
+        Refusal? Refused(Salvage salvage) => verifier.Verify(new Unverified<CommandBatch>(
             Approve(NextEpoch.Draft(Current, salvage: salvage), 0, 1, 2).ToChange(First.Genesis.Limits))).Reason;
 
-        Refusal? Propose(CommandSegment proposed)
+        Refusal? Propose(CommandBatch proposed)
         {
             var block = Block.Create(Current.ChainId, Epoch.Genesis, new View(8), new Height(1), new ReplicaId(0), certificate, [proposed]);
             var signature = SignerOf(0).Sign(SignedBytes.Proposal(Current.ChainId, Epoch.Genesis, block.View, block.Id));
@@ -213,7 +213,7 @@ public sealed class NextEpochTests
         var next = Approve(draft, 0, 1, 2);
 
         Assert.Contains(reason, next.Problem(Current), StringComparison.Ordinal);
-        Assert.Null(MessageVerifier.Create(Current, null).Verify(new Unverified<CommandSegment>(next.ToChange(Current.Limits))).Value);
+        Assert.Null(MessageVerifier.Create(Current, null).Verify(new Unverified<CommandBatch>(next.ToChange(Current.Limits))).Value);
         var chain = EpochChain.Of(First.Genesis);
         Assert.NotNull(chain.Follow(End(chain, next, First.Keys)));
     }
@@ -259,7 +259,7 @@ public sealed class NextEpochTests
     public void A_handover_loses_a_client_proof_that_its_sender_has_added()
     {
         var change = EpochChange.Create(new Epoch(1), new byte[10]);
-        var padded = CommandSegment.Create(Current.ChainId, new Padder(), 1, Height.Genesis, [new byte[10]]);
+        var padded = CommandBatch.Create(Current.ChainId, new Padder(), 1, Height.Genesis, [new byte[10]]);
         var end = new EndCertificate(new EndStatement(default, default, default, default, change.BodyDigest), new Signature(new byte[1]));
 
         var decoded = HandoverCodec.TryDecode(HandoverCodec.Encode(new Handover(end, padded)))!;
@@ -286,7 +286,7 @@ public sealed class NextEpochTests
     {
         var change = Approve(NextEpoch.Draft(Current, stateMachineVersion: int.MaxValue), 0, 1, 2).ToChange(Current.Limits);
 
-        Assert.Null(MessageVerifier.Create(Current, null, latestVersion: 2).Verify(new Unverified<CommandSegment>(change)).Value);
+        Assert.Null(MessageVerifier.Create(Current, null, latestVersion: 2).Verify(new Unverified<CommandBatch>(change)).Value);
     }
 
     [Fact]
@@ -366,8 +366,8 @@ public sealed class NextEpochTests
     {
         public ClientId Client => EpochChange.Client;
 
-        public ReadOnlyMemory<byte> PublicKey => new byte[SegmentProof.KeySize];
+        public ReadOnlyMemory<byte> PublicKey => new byte[BatchProof.KeySize];
 
-        public Signature Sign(ReadOnlySpan<byte> statement) => new(new byte[SegmentProof.SignatureSize]);
+        public Signature Sign(ReadOnlySpan<byte> statement) => new(new byte[BatchProof.SignatureSize]);
     }
 }

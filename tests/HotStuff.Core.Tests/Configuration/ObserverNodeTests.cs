@@ -21,13 +21,13 @@ public sealed class ObserverNodeTests : IDisposable
         var first = EpochConfiguration.Of(KeyGenerator.Create("test", 4, new() { Signatures = signatures }, PortPlan.Default.Local).Genesis);
         var (file, key) = (_directory.File("epoch-1.json"), _directory.File("replica-4.key"));
 
-        var observed = Save(file, first, new MemberChanges { Added = 1, AddsObservers = true });
+        var observed = Save(file, first, new ValidatorChanges { Added = 1, AddsObservers = true });
 
         Assert.Equal<Validator>(first.Validators, observed.Validators);
         Assert.Equal(5, observed.NextReplica);
         ReplicaKeyFile.Load(key, observed).Dispose();
 
-        var promoted = Save(_directory.File("epoch-2.json"), observed, new MemberChanges { Promoted = "4" });
+        var promoted = Save(_directory.File("epoch-2.json"), observed, new ValidatorChanges { Promoted = "4" });
 
         Assert.Empty(promoted.Observers);
         Assert.Equal(observed.Observers[0].IdentityKey, promoted.Find(R4)?.IdentityKey);
@@ -51,7 +51,7 @@ public sealed class ObserverNodeTests : IDisposable
     {
         var (genesis, keys) = KeyGenerator.Create("test", 4);
         var first = EpochConfiguration.Of(genesis);
-        var drafted = new MemberChanges { Added = 3, AddsObservers = true }.Make(first);
+        var drafted = new ValidatorChanges { Added = 3, AddsObservers = true }.Make(first);
         var draft = NextEpoch.DraftWithObservers(first, drafted.Observers);
 
         var approved = keys.Aggregate(draft, (next, own) => next.Approve(own.CreateSigner()));
@@ -69,7 +69,7 @@ public sealed class ObserverNodeTests : IDisposable
     public void A_review_shows_an_added_observer_with_a_warning_even_if_the_current_epoch_is_unknown()
     {
         var first = First();
-        var next = Draft(first, new MemberChanges { Added = 1, AddsObservers = true, Hosts = "audit.example" }).Terms;
+        var next = Draft(first, new ValidatorChanges { Added = 1, AddsObservers = true, Hosts = "audit.example" }).Terms;
         const string Warning = "warning: whoever holds the keys of the observer r4 can read the whole state and every command, without a grant";
 
         var changes = EpochReview.Changes(first.Terms, next);
@@ -84,8 +84,8 @@ public sealed class ObserverNodeTests : IDisposable
     [Fact]
     public void A_review_warns_of_a_promotion_a_removal_and_a_move_of_an_observer()
     {
-        var observed = Draft(First(), new MemberChanges { Added = 3, AddsObservers = true });
-        var next = Draft(observed, new MemberChanges { Promoted = "4", Removed = "5" }).Terms;
+        var observed = Draft(First(), new ValidatorChanges { Added = 3, AddsObservers = true });
+        var next = Draft(observed, new ValidatorChanges { Promoted = "4", Removed = "5" }).Terms;
         next = next with { Observers = [next.Observers[0] with { Address = new ReplicaAddress("evil.example", PortPlan.Default.Of(0)) }] };
 
         Assert.Equal(
@@ -107,12 +107,12 @@ public sealed class ObserverNodeTests : IDisposable
     [InlineData("reused number", "the number of r5 was already used")]
     public void An_invalid_observer_is_refused(string flaw, string reason)
     {
-        var two = Draft(First(), new MemberChanges { Added = 2, AddsObservers = true });
-        var current = Draft(two, new MemberChanges { Removed = "5" });
+        var two = Draft(First(), new ValidatorChanges { Added = 2, AddsObservers = true });
+        var current = Draft(two, new ValidatorChanges { Removed = "5" });
         var (observer, validator, removed) = (current.Observers[0], current.Validators[0], two.Observers[1]);
         IEnumerable<Validator> observers = flaw switch
         {
-            "too many" => new MemberChanges { Added = 16, AddsObservers = true }.Make(current).Observers,
+            "too many" => new ValidatorChanges { Added = 16, AddsObservers = true }.Make(current).Observers,
             "validator's number" => [observer with { Replica = validator.Replica }],
             "validator's key" => [observer with { IdentityKey = validator.IdentityKey }],
             "validator's address" => [observer with { Address = validator.Address }],
@@ -129,13 +129,13 @@ public sealed class ObserverNodeTests : IDisposable
 
     private static EpochConfiguration First() => EpochConfiguration.Of(KeyGenerator.Create("test", 4).Genesis);
 
-    private static EpochConfiguration Draft(EpochConfiguration current, MemberChanges changes) =>
+    private static EpochConfiguration Draft(EpochConfiguration current, ValidatorChanges changes) =>
         Draft(current, changes.Make(current)).Configuration;
 
-    private static NextEpoch Draft(EpochConfiguration current, DraftedMembers drafted) =>
+    private static NextEpoch Draft(EpochConfiguration current, DraftedValidators drafted) =>
         NextEpoch.DraftWithObservers(current, drafted.Observers, drafted.Keys?.Validators, commitments: drafted.Keys?.Commitments);
 
-    private static EpochConfiguration Save(string file, EpochConfiguration current, MemberChanges changes)
+    private static EpochConfiguration Save(string file, EpochConfiguration current, ValidatorChanges changes)
     {
         var drafted = changes.Make(current);
         drafted.Save(file, Draft(current, drafted));

@@ -249,7 +249,7 @@ public sealed class OwnerRulesTests
     [Fact]
     public void A_replacement_has_the_name_of_the_replica_that_it_replaces()
     {
-        var drafted = new MemberChanges { Replaced = "3", Added = 1 }.Make(Listed);
+        var drafted = new ValidatorChanges { Replaced = "3", Added = 1 }.Make(Listed);
 
         var next = Draft(Listed, new() { Replacements = drafted.Replacements }, drafted.Keys!.Validators).Configuration;
 

@@ -8,7 +8,7 @@ public sealed class ReplicaMovesTests
     [Fact]
     public void The_review_shows_the_new_hosts_and_ports_of_replicas_and_observers()
     {
-        var observers = new MemberChanges { Added = 1, AddsObservers = true, Hosts = "h4" }.Make(Current).Observers;
+        var observers = new ValidatorChanges { Added = 1, AddsObservers = true, Hosts = "h4" }.Make(Current).Observers;
         var current = NextEpoch.DraftWithObservers(Current, observers).Configuration;
 
         var next = Moves("1=a.example:22000,4=2001:db8::4").ListIn(NextEpoch.Draft(current), current);

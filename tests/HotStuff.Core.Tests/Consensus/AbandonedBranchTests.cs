@@ -33,7 +33,7 @@ public sealed class AbandonedBranchTests
     {
         var replica = _inputs.Started(0);
         var change = EpochChange.Create(new Epoch(1), new byte[1], salvage: new Salvage(Salvage.FirstView, _inputs.Certify(_lost[0])));
-        replica.Happens(new ReplicaEvent.CommandsArrived([change], PassedOn: false));
+        replica.Happens(new ReplicaEvent.CommandsArrived([change], IsForwarded: false));
 
         Assert.Equal(_lost[0].Height, CommittedAfter("blocks", replica));
     }
@@ -158,7 +158,7 @@ public sealed class AbandonedBranchTests
     }
 
     private static void Offer(Replica replica, Salvage decision, int from) => replica.Happens(
-        new ReplicaEvent.CommandsArrived([EpochChange.Create(new Epoch(1), new byte[1], salvage: decision)], PassedOn: true) { ForwardedBy = new(from) });
+        new ReplicaEvent.CommandsArrived([EpochChange.Create(new Epoch(1), new byte[1], salvage: decision)], IsForwarded: true) { ForwardedBy = new(from) });
 
     private Salvage Decision(int date, params int[] restoredAt) =>
         new(Salvage.FirstView.Plus(date), _lost[0].Justify) { IsExact = true, Restores = new(restoredAt.Select(at => Salvage.FirstView.Plus(at))) };

@@ -15,7 +15,7 @@ public sealed class BackoffTests
         {
             Assert.Equal(pause, PauseAfterExpiry(replica, TimerKind.Inquiry));
             // A peer that reconnects is asked at once, and neither resets nor postpones the retries.
-            var effects = replica.Advance(new ReplicaEvent.PeerProven(new ReplicaId(2)));
+            var effects = replica.Advance(new ReplicaEvent.PeerAuthenticated(new ReplicaId(2)));
             Assert.Single(effects.Sent<Inquiry>());
             Assert.DoesNotContain(effects, effect => effect is Effect.StartTimer { Timer.Kind: TimerKind.Inquiry });
         }

@@ -10,9 +10,9 @@ public class BlockTests
 
     private ProtocolLimits Limits => Formats.Limits;
 
-    private Gen<CommandSegment> GenSegment =>
+    private Gen<CommandBatch> GenBatch =>
         Gen.Select(Gen.Int[1, 5], Gen.Long[1, 1_000_000], Gen.Byte.Array[0, 40].List[1, 5], (client, first, commands) =>
-            Formats.CreateSegment(new ClientId((UInt128)client), first, [.. commands.Select(command => (ReadOnlyMemory<byte>)command)]));
+            Formats.CreateBatch(new ClientId((UInt128)client), first, [.. commands.Select(command => (ReadOnlyMemory<byte>)command)]));
 
     private Gen<Block> GenBlock =>
         Gen.Select(
@@ -20,12 +20,12 @@ public class BlockTests
             Gen.Long[1, 1L << 40],
             Gen.Int[0, 255],
             Gen.Byte.Array[0, 200],
-            GenSegment.List[0, 4],
-            (view, height, proposer, signature, segments) =>
+            GenBatch.List[0, 4],
+            (view, height, proposer, signature, batches) =>
             {
                 var statement = new VoteStatement(Epoch.Genesis, new View(view - 1), new BlockId(Digest.Of(signature)), Phase.Generic);
                 var justify = new QuorumCertificate(statement, new Signature(signature));
-                return Formats.CreateBlock(Chain, Epoch.Genesis, new View(view), new Height(height), new ReplicaId(proposer), justify, segments);
+                return Formats.CreateBlock(Chain, Epoch.Genesis, new View(view), new Height(height), new ReplicaId(proposer), justify, batches);
             });
 
     [Fact]
@@ -40,7 +40,7 @@ public class BlockTests
             Assert.Equal(block.Height, decoded.Height);
             Assert.Equal(block.Proposer, decoded.Proposer);
             Assert.Equal(block.Justify, decoded.Justify);
-            Assert.Equal(block.Segments.Select(segment => segment.Key), decoded.Segments.Select(segment => segment.Key));
+            Assert.Equal(block.Batches.Select(batch => batch.Key), decoded.Batches.Select(batch => batch.Key));
             Assert.True(block.Encoded.Span.SequenceEqual(decoded.Encoded.Span));
         });
 
@@ -74,10 +74,10 @@ public class BlockTests
     [Fact]
     public void A_block_larger_than_the_limits_is_refused()
     {
-        var segment = Formats.CreateSegment(new ClientId(1), 1, [.. Enumerable.Repeat<ReadOnlyMemory<byte>>(new byte[2], 100)]);
+        var batch = Formats.CreateBatch(new ClientId(1), 1, [.. Enumerable.Repeat<ReadOnlyMemory<byte>>(new byte[2], 100)]);
         var block = Formats.CreateBlock(
-            Chain, Epoch.Genesis, new View(1), new Height(1), default, Block.GenesisCertificate(Chain), [segment]);
-        var payload = segment.Encoded.Length;
+            Chain, Epoch.Genesis, new View(1), new Height(1), default, Block.GenesisCertificate(Chain), [batch]);
+        var payload = batch.Encoded.Length;
 
         Assert.NotNull(Block.TryDecode(Chain, Limits with { MaxBlockBytes = payload, MaxBlockCommands = 100 }, block.Encoded));
         Assert.Null(Block.TryDecode(Chain, Limits with { MaxBlockBytes = payload - 1 }, block.Encoded));
@@ -111,8 +111,8 @@ public sealed class BlockOfVersion1Tests : BlockTests
     {
         var justify = new QuorumCertificate(
             new VoteStatement(new Epoch(2), new View(6), new BlockId(Digest.Of("parent"u8)), Phase.Generic), new Signature("signature"u8.ToArray()));
-        var segment = CommandSegment.Create(new ClientId(9), 5, [new ReadOnlyMemory<byte>([1, 2, 3]), ReadOnlyMemory<byte>.Empty]);
-        var block = Block.Create(Chain, new Epoch(2), new View(7), new Height(4), new ReplicaId(3), justify, [segment], [new Suspension(new ReplicaId(1), new View(99), 2)]);
+        var batch = CommandBatch.Create(new ClientId(9), 5, [new ReadOnlyMemory<byte>([1, 2, 3]), ReadOnlyMemory<byte>.Empty]);
+        var block = Block.Create(Chain, new Epoch(2), new View(7), new Height(4), new ReplicaId(3), justify, [batch], [new Exclusion(new ReplicaId(1), new View(99), 2)]);
 
         Assert.Equal("ffce98f5c1998c361a8bb5843392d2d3c0e058ffe6cbc517a2a5c52efb0b8e1a", block.Id.Hash.ToString());
         Assert.Equal("aee54487080dc4ab770639aa55b4e3511cd553884081e1903725e42d8c13d975", Block.Genesis(Chain).Id.Hash.ToString());

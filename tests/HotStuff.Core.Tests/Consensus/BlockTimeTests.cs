@@ -69,7 +69,7 @@ public class BlockTimeTests
             debts.OnBlock(block, _inputs.Leaders.LeaderOf(new View(view + 1)), isPostdated && block.Proposer.Index == 1);
         }
 
-        Assert.Equal(slow, _inputs.Committee.Members.Single(member => debts.Exceeds(member, LeaderDebts.Limit, _ => false)).Index);
+        Assert.Equal(slow, _inputs.Committee.Validators.Single(member => debts.Exceeds(member, LeaderDebts.Limit, _ => false)).Index);
     }
 
     [Fact]
@@ -122,14 +122,14 @@ public class BlockTimeTests
         Assert.Null(Block.TryDecode(_inputs.Committee.Chain, DefaultOptions.Limits, bytes));
     }
 
-    private Block Timed(Block parent, long view, DateTimeOffset time, params CommandSegment[] segments) => Formats.Default.CreateBlock(
+    private Block Timed(Block parent, long view, DateTimeOffset time, params CommandBatch[] batches) => Formats.Default.CreateBlock(
         _inputs.Committee.Chain,
         _inputs.Committee.Epoch,
         new View(view),
         parent.Height.Next,
         _inputs.Leaders.LeaderOf(new View(view)),
         _inputs.Certify(parent),
-        [.. segments],
+        [.. batches],
         time: time);
 
     /// <summary>The effects of the last of some proposals that replica 0 receives at noon.</summary>
@@ -149,7 +149,7 @@ public class BlockTimeTests
     {
         var leader = _inputs.Started(2, DefaultOptions);
         leader.Happens(_inputs.Received(_inputs.Propose(parent)), clock);
-        leader.Happens(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: false), clock);
+        leader.Happens(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], IsForwarded: false), clock);
         var effects = leader.Happens(_inputs.Formed(_inputs.Certify(parent)), clock);
         return Assert.Single(effects.Sent<Proposal>()).Block.Time;
     }

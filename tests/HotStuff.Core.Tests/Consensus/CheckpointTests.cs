@@ -24,10 +24,10 @@ public sealed class CheckpointTests
         var chain = _inputs.Chain(_inputs.Genesis, 1, 2, 3, 4, 5, 6);
         var replica = _inputs.Started(0);
         var commands = SignedCommands(client: 7, first: 1);
-        replica.Advance(new ReplicaEvent.CommandsArrived([commands], PassedOn: false));
-        replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 8, first: 1)], PassedOn: true));
+        replica.Advance(new ReplicaEvent.CommandsArrived([commands], IsForwarded: false));
+        replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 8, first: 1)], IsForwarded: true));
         var restarted = replica.Advance(Checkpoint(chain[5]));
-        Assert.Equal([commands.Key], Assert.Single(restarted.OfType<Effect.RefuseCommands>()).Segments.Select(segment => segment.Key));
+        Assert.Equal([commands.Key], Assert.Single(restarted.OfType<Effect.RefuseCommands>()).Batches.Select(batch => batch.Key));
         Assert.Equal(0, replica.Status.PendingCommands);
     }
 
@@ -35,8 +35,8 @@ public sealed class CheckpointTests
     public void Forwarded_commands_that_nobody_orders_are_forgotten_after_two_timeouts()
     {
         var replica = _inputs.Started(0);
-        replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 8, first: 1)], PassedOn: true));
-        var tick = new ReplicaEvent.TimerFired(new TimerKey(TimerKind.PassOn, Epoch.Genesis, replica.Status.View));
+        replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 8, first: 1)], IsForwarded: true));
+        var tick = new ReplicaEvent.TimerFired(new TimerKey(TimerKind.Forward, Epoch.Genesis, replica.Status.View));
         for (var i = 0; i < 8; i++)
             replica.Advance(tick);
         Assert.Equal(1, replica.Status.PendingCommands);
@@ -118,7 +118,7 @@ public sealed class CheckpointTests
     private Verified<CheckpointCertificate> Certificate(Block root)
     {
         var statement = new CheckpointStatement(root.Epoch, root.Height, root.Id, Digest.Of([1]));
-        var shares = _inputs.Committee.Members.Take(_inputs.Committee.Quorum).Select(signer => new SignatureShare(
+        var shares = _inputs.Committee.Validators.Take(_inputs.Committee.Quorum).Select(signer => new SignatureShare(
             signer, _inputs.Keys.Signers[signer.Index].SignShare(SignedBytes.Checkpoint(_inputs.Committee.Chain, statement))));
         return _inputs.Keys.CreateVerifier().Combine(statement, [.. shares]).Certificate!;
     }

@@ -23,8 +23,8 @@ public class CommitteeTests
     {
         var committee = Of(4);
 
-        Assert.Equal([0, 1, 2, 3], committee.Members.Select(member => member.Index));
-        Assert.All(committee.Members, member => Assert.True(committee.Contains(member)));
+        Assert.Equal([0, 1, 2, 3], committee.Validators.Select(member => member.Index));
+        Assert.All(committee.Validators, member => Assert.True(committee.Contains(member)));
         Assert.False(committee.Contains(new ReplicaId(4)));
         Assert.False(committee.Contains(new ReplicaId(-1)));
         Assert.False(committee.Contains(new ReplicaId(int.MinValue)));

@@ -30,22 +30,22 @@ internal static class DefaultChain
         Height height,
         ReplicaId proposer,
         QuorumCertificate justify,
-        IReadOnlyList<CommandSegment> segments,
-        ImmutableArray<Suspension>? suspensions = null,
+        IReadOnlyList<CommandBatch> batches,
+        ImmutableArray<Exclusion>? exclusions = null,
         DateTimeOffset? time = null) =>
-        Formats.Default.CreateBlock(chain, epoch, view, height, proposer, justify, segments, suspensions, time ?? SimulatedReplica.FirstDay);
+        Formats.Default.CreateBlock(chain, epoch, view, height, proposer, justify, batches, exclusions, time ?? SimulatedReplica.FirstDay);
 
     public static ClientId ClientOf(int client) => new ModelClientSigner(Chain, client).Client;
 
-    public static CommandSegment EmptyCommands(int client, int count) =>
-        CommandSegment.Create(Chain, new ModelClientSigner(Chain, client), 1, ValidUntil, new ReadOnlyMemory<byte>[count]);
+    public static CommandBatch EmptyCommands(int client, int count) =>
+        CommandBatch.Create(Chain, new ModelClientSigner(Chain, client), 1, ValidUntil, new ReadOnlyMemory<byte>[count]);
 
-    public static CommandSegment SignedCommands(int client, long first, int count = 1) =>
+    public static CommandBatch SignedCommands(int client, long first, int count = 1) =>
         SignedCommands(Chain, new ModelClientSigner(Chain, client), first, count);
 
-    public static CommandSegment SignedCommands(ChainId chain, IClientSigner client, long first, int count = 1)
+    public static CommandBatch SignedCommands(ChainId chain, IClientSigner client, long first, int count = 1)
     {
         ReadOnlyMemory<byte> command = KeyValueCommand.Increment("count"u8, 1);
-        return CommandSegment.Create(chain, client, first, ValidUntil, [.. Enumerable.Repeat(command, count)]);
+        return CommandBatch.Create(chain, client, first, ValidUntil, [.. Enumerable.Repeat(command, count)]);
     }
 }

@@ -85,7 +85,7 @@ public sealed class EpochTests
         Assert.Equal([0, -1, 1, 2, 3], new[] { 0, 1, 2, 7, 9 }.Select(member => Math.Max(-1, committee.PositionOf(new ReplicaId(member)))));
         Assert.False(committee.Contains(new ReplicaId(1)));
         Assert.False(committee.Contains(new ReplicaId(-1)));
-        Assert.Equal(committee.Members, Enumerable.Range(0, 4).Select(committee.MemberAt));
+        Assert.Equal(committee.Validators, Enumerable.Range(0, 4).Select(committee.ValidatorAt));
         Assert.Throws<ArgumentException>(() => new Committee(default, new Epoch(1), [new(2), new(0)]));
         Assert.Throws<ArgumentException>(() => new Committee(default, new Epoch(1), [new(2), new(2)]));
         Assert.Equal(new Committee(default, Epoch.Genesis, 3), new Committee(default, Epoch.Genesis, [new(0), new(1), new(2)]));
@@ -98,7 +98,7 @@ public sealed class EpochTests
         var cluster = new SimulatedCluster(4, DefaultOptions) { Inquires = false };
         var committee = cluster.Keys.Committee;
         cluster.Start();
-        var change = ModelEpochs.Create(committee, [.. committee.Members], "chained");
+        var change = ModelEpochs.Create(committee, [.. committee.Validators], "chained");
         var votes = new List<VoteStatement>();
         cluster.Watch += envelope => votes.AddRange(envelope.Message is Vote vote ? [vote.Statement] : []);
         cluster.Deliver = envelope => envelope.ToNode == 0 && envelope.Message is Proposal;
@@ -123,7 +123,7 @@ public sealed class EpochTests
         var committee = cluster.Keys.Committee;
         cluster.Start();
         var replica = cluster.Replicas[0];
-        var change = ModelEpochs.Create(committee, [.. committee.Members], "chained");
+        var change = ModelEpochs.Create(committee, [.. committee.Validators], "chained");
         var (tip, justify) = (Block.Genesis(committee.Chain), Block.GenesisCertificate(committee.Chain));
 
         Fetch(change);
@@ -131,29 +131,29 @@ public sealed class EpochTests
         Fetch();
         Fetch();
         Assert.Equal(new Height(1), replica.Status.Committed);
-        Fetch(Formats.Unsigned.CreateSegment(new ClientId(1), first: 1, [new byte[1]]));
+        Fetch(Formats.Unsigned.CreateBatch(new ClientId(1), first: 1, [new byte[1]]));
         Fetch();
         Assert.Equal(new Height(1), replica.Status.Committed);
         Fetch();
-        Fetch(Formats.Unsigned.CreateSegment(new ClientId(1), first: 2, [new byte[1]]));
+        Fetch(Formats.Unsigned.CreateBatch(new ClientId(1), first: 2, [new byte[1]]));
 
         Assert.Equal(new Height(5), replica.Status.Committed);
         Assert.Equal(0, replica.Refusals.GetValueOrDefault(Refusal.EpochClosed));
 
-        void Fetch(params CommandSegment[] segments)
+        void Fetch(params CommandBatch[] batches)
         {
             var view = tip.View.Next;
             tip = Formats.Unsigned.CreateBlock(
-                committee.Chain, Epoch.Genesis, view, tip.Height.Next, new RoundRobin(committee).LeaderOf(view), justify, segments);
+                committee.Chain, Epoch.Genesis, view, tip.Height.Next, new RoundRobin(committee).LeaderOf(view), justify, batches);
             justify = Certify(cluster, tip);
             replica.Advance(new ReplicaEvent.BlocksFetched(Crypto.MessageVerifier.VerifyChain(tip.Id, [tip])!.Value));
         }
     }
 
-    private static CommandSegment Change(int epoch) => EpochChange.Create(new Epoch(epoch), new byte[] { 1 });
+    private static CommandBatch Change(int epoch) => EpochChange.Create(new Epoch(epoch), new byte[] { 1 });
 
-    private static Block BlockOf(params CommandSegment[] segments) =>
-        Formats.Default.CreateBlock(default, Epoch.Genesis, new View(1), new Height(1), Self, Block.GenesisCertificate(default), segments);
+    private static Block BlockOf(params CommandBatch[] batches) =>
+        Formats.Default.CreateBlock(default, Epoch.Genesis, new View(1), new Height(1), Self, Block.GenesisCertificate(default), batches);
 
     private static Complaint Complaint(int from, int epoch) => new(
         new ComplaintStatement(new Epoch(epoch), new View(1)),
@@ -170,12 +170,12 @@ public sealed class EpochTests
         return cluster.Latest.Verifier.Combine(statement, shares).Certificate!.Value;
     }
 
-    private static Block Propose(SimulatedCluster cluster, View view, Block parent, QuorumCertificate justify, params CommandSegment[] segments)
+    private static Block Propose(SimulatedCluster cluster, View view, Block parent, QuorumCertificate justify, params CommandBatch[] batches)
     {
         var committee = cluster.Keys.Committee;
         var leader = new RoundRobin(committee).LeaderOf(view);
         var block = Formats.Default.CreateBlock(
-            committee.Chain, Epoch.Genesis, view, parent.Height.Next, leader, justify, segments, time: SimulatedReplica.FirstDay);
+            committee.Chain, Epoch.Genesis, view, parent.Height.Next, leader, justify, batches, time: SimulatedReplica.FirstDay);
         var signature = cluster.Keys.Signers[leader.Index].Sign(SignedBytes.Proposal(committee.Chain, Epoch.Genesis, view, block.Id));
         cluster.Send(leader, Self, new Proposal(block, null, signature));
         cluster.Run(TimeSpan.FromMilliseconds(5));

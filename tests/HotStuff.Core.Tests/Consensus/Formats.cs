@@ -19,10 +19,10 @@ internal sealed class Formats(ProtocolLimits limits)
     public static Formats Of(bool isSigned) => isSigned ? Default : Unsigned;
 
     /// <summary>A batch for code that does not verify it: its signature, if any, is zero.</summary>
-    public CommandSegment CreateSegment(ClientId client, long first, IReadOnlyList<ReadOnlyMemory<byte>> commands) =>
+    public CommandBatch CreateBatch(ClientId client, long first, IReadOnlyList<ReadOnlyMemory<byte>> commands) =>
         limits.SignedCommands
-            ? CommandSegment.Create(default, new ZeroSigner(client), first, new Height(long.MaxValue), commands)
-            : CommandSegment.Create(client, first, commands);
+            ? CommandBatch.Create(default, new ZeroSigner(client), first, new Height(long.MaxValue), commands)
+            : CommandBatch.Create(client, first, commands);
 
     /// <summary>On a chain with timestamps, the default <paramref name="time"/> is the Unix epoch.</summary>
     public Block CreateBlock(
@@ -32,20 +32,20 @@ internal sealed class Formats(ProtocolLimits limits)
         Height height,
         ReplicaId proposer,
         QuorumCertificate justify,
-        IReadOnlyList<CommandSegment> segments,
-        ImmutableArray<Suspension>? suspensions = null,
+        IReadOnlyList<CommandBatch> batches,
+        ImmutableArray<Exclusion>? exclusions = null,
         DateTimeOffset? time = null)
     {
         time ??= limits.TimedBlocks ? DateTimeOffset.UnixEpoch : null;
-        return Block.Create(chain, epoch, view, height, time, proposer, justify, segments, suspensions ?? [], limits.BatchDigests);
+        return Block.Create(chain, epoch, view, height, time, proposer, justify, batches, exclusions ?? [], limits.BatchDigests);
     }
 
     private sealed class ZeroSigner(ClientId client) : IClientSigner
     {
         public ClientId Client => client;
 
-        public ReadOnlyMemory<byte> PublicKey => new byte[SegmentProof.KeySize];
+        public ReadOnlyMemory<byte> PublicKey => new byte[BatchProof.KeySize];
 
-        public Signature Sign(ReadOnlySpan<byte> statement) => new(new byte[SegmentProof.SignatureSize]);
+        public Signature Sign(ReadOnlySpan<byte> statement) => new(new byte[BatchProof.SignatureSize]);
     }
 }

@@ -38,7 +38,7 @@ public class HostileInputTests
     public void A_leader_persists_block_proposal_and_vote_before_it_proposes()
     {
         var leader = _inputs.Started(1);
-        var effects = leader.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: false));
+        var effects = leader.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], IsForwarded: false));
 
         var persist = Assert.Single(effects.OfType<Effect.Persist>());
         var broadcast = Assert.Single(effects.OfType<Effect.Broadcast>());
@@ -53,7 +53,7 @@ public class HostileInputTests
     [Fact]
     public void A_complaint_is_persisted_before_it_is_sent()
     {
-        _replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: true));
+        _replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], IsForwarded: true));
         var effects = _replica.Advance(Fired(TimerKind.View, 1));
 
         var persist = Assert.Single(effects.OfType<Effect.Persist>());
@@ -194,7 +194,7 @@ public class HostileInputTests
     [Fact]
     public void A_proposal_of_a_view_that_this_replica_gave_up_is_not_voted_for()
     {
-        _replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: true));
+        _replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], IsForwarded: true));
         _replica.Advance(Fired(TimerKind.View, 1));
         var block = _inputs.Child(_inputs.Genesis, view: 1, first: 1);
         var effects = _replica.Take(_inputs, _inputs.Propose(block));
@@ -331,7 +331,7 @@ public class HostileInputTests
     [Fact]
     public void Stale_timers_do_nothing()
     {
-        _replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: true));
+        _replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], IsForwarded: true));
         _replica.Take(_inputs, new NextView(new ReplicaId(0), _inputs.GenesisQc, _inputs.GiveUp(1)));
 
         Assert.Empty(_replica.Advance(Fired(TimerKind.View, 1)));
@@ -362,12 +362,12 @@ public class HostileInputTests
         var limits = Formats.Default.Limits with { MaxBlockCommands = 2 };
         var replica = _inputs.Started(3, DefaultOptions with { Limits = limits, MempoolCommands = 2 });
         var (tooLong, fits, over) = (SignedCommands(client: 1, first: 1, count: 3), SignedCommands(client: 1, first: 4, count: 2), SignedCommands(client: 1, first: 6));
-        var own = replica.Advance(new ReplicaEvent.CommandsArrived([tooLong, fits, over], PassedOn: false));
+        var own = replica.Advance(new ReplicaEvent.CommandsArrived([tooLong, fits, over], IsForwarded: false));
         var beyond = SignedCommands(client: 2, first: 1, count: 2);
-        var passed = replica.Advance(new ReplicaEvent.CommandsArrived([tooLong, over, beyond], PassedOn: true));
+        var passed = replica.Advance(new ReplicaEvent.CommandsArrived([tooLong, over, beyond], IsForwarded: true));
 
-        Assert.Equal((CommandSegment[])[tooLong, over], Assert.Single(own.OfType<Effect.RefuseCommands>()).Segments);
-        Assert.Same(fits, Assert.Single(Assert.Single(own.OfType<Effect.PassOn>()).Segments));
+        Assert.Equal((CommandBatch[])[tooLong, over], Assert.Single(own.OfType<Effect.RefuseCommands>()).Batches);
+        Assert.Same(fits, Assert.Single(Assert.Single(own.OfType<Effect.Forward>()).Batches));
         Assert.Equal([Refusal.OverBound], passed.Refusals());
         Assert.Empty(passed.OfType<Effect.RefuseCommands>());
         Assert.Equal(3, replica.Status.PendingCommands);
@@ -377,68 +377,68 @@ public class HostileInputTests
     public void A_command_that_is_longer_than_the_epoch_allows_is_refused_to_its_client_and_never_proposed()
     {
         var replica = _inputs.Started(3, DefaultOptions with { Limits = Formats.Default.Limits with { MaxCommandBytes = 10 } });
-        var fits = Formats.Default.CreateSegment(new ClientId(1), 1, [new byte[10], new byte[10]]);
-        var tooLong = Formats.Default.CreateSegment(new ClientId(1), 3, [new byte[11]]);
+        var fits = Formats.Default.CreateBatch(new ClientId(1), 1, [new byte[10], new byte[10]]);
+        var tooLong = Formats.Default.CreateBatch(new ClientId(1), 3, [new byte[11]]);
 
-        var effects = replica.Advance(new ReplicaEvent.CommandsArrived([fits, tooLong], PassedOn: false));
+        var effects = replica.Advance(new ReplicaEvent.CommandsArrived([fits, tooLong], IsForwarded: false));
 
-        Assert.Same(tooLong, Assert.Single(Assert.Single(effects.OfType<Effect.RefuseCommands>()).Segments));
-        Assert.Same(fits, Assert.Single(Assert.Single(effects.OfType<Effect.PassOn>()).Segments));
+        Assert.Same(tooLong, Assert.Single(Assert.Single(effects.OfType<Effect.RefuseCommands>()).Batches));
+        Assert.Same(fits, Assert.Single(Assert.Single(effects.OfType<Effect.Forward>()).Batches));
     }
 
     [Fact]
     public void Own_commands_that_a_block_leaves_behind_are_passed_on_to_the_next_leader_before_the_vote()
     {
         var late = SignedCommands(client: 2, first: 1);
-        _replica.Advance(new ReplicaEvent.CommandsArrived([late], PassedOn: false));
-        _replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 3, first: 1)], PassedOn: true));
+        _replica.Advance(new ReplicaEvent.CommandsArrived([late], IsForwarded: false));
+        _replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 3, first: 1)], IsForwarded: true));
         var effects = _replica.Take(_inputs, _inputs.Propose(_inputs.Child(_inputs.Genesis, view: 1, first: 1)));
 
-        var passOn = Assert.Single(effects.OfType<Effect.PassOn>());
-        Assert.Equal(new ReplicaId(2), passOn.To);
-        Assert.Same(late, Assert.Single(passOn.Segments));
-        Assert.True(effects.IndexOf(passOn) < effects.IndexOf(effects.OfType<Effect.Send>().Single()));
+        var forward = Assert.Single(effects.OfType<Effect.Forward>());
+        Assert.Equal(new ReplicaId(2), forward.To);
+        Assert.Same(late, Assert.Single(forward.Batches));
+        Assert.True(effects.IndexOf(forward) < effects.IndexOf(effects.OfType<Effect.Send>().Single()));
     }
 
     [Fact]
     public void Commands_that_a_block_contains_or_had_no_room_for_are_not_passed_on_again()
     {
         var block = _inputs.Propose(_inputs.Child(_inputs.Genesis, view: 1, first: 1));
-        _replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: false));
-        Assert.Empty(_replica.Take(_inputs, block).OfType<Effect.PassOn>());
+        _replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], IsForwarded: false));
+        Assert.Empty(_replica.Take(_inputs, block).OfType<Effect.Forward>());
 
-        var small = _inputs.Started(3, DefaultOptions with { BatchCommands = 1 });
-        small.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1), SignedCommands(client: 2, first: 1)], PassedOn: false));
-        Assert.Empty(small.Take(_inputs, block).OfType<Effect.PassOn>());
+        var small = _inputs.Started(3, DefaultOptions with { ProposalMaxCommands = 1 });
+        small.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1), SignedCommands(client: 2, first: 1)], IsForwarded: false));
+        Assert.Empty(small.Take(_inputs, block).OfType<Effect.Forward>());
     }
 
     [Fact]
     public void A_full_block_without_own_commands_makes_a_replica_forward_its_oldest_ones_to_the_next_leader()
     {
         var (oldest, other) = (SignedCommands(client: 2, first: 1), SignedCommands(client: 3, first: 1));
-        var small = _inputs.Started(3, DefaultOptions with { BatchCommands = 1 });
-        small.Advance(new ReplicaEvent.CommandsArrived([oldest, other], PassedOn: false));
+        var small = _inputs.Started(3, DefaultOptions with { ProposalMaxCommands = 1 });
+        small.Advance(new ReplicaEvent.CommandsArrived([oldest, other], IsForwarded: false));
 
         var full = _inputs.Propose(_inputs.Child(_inputs.Genesis, view: 1, first: 1));
-        var passOn = Assert.Single(small.Take(_inputs, full).OfType<Effect.PassOn>());
+        var forward = Assert.Single(small.Take(_inputs, full).OfType<Effect.Forward>());
 
-        Assert.Equal(new ReplicaId(2), passOn.To);
-        Assert.Same(oldest, Assert.Single(passOn.Segments));
+        Assert.Equal(new ReplicaId(2), forward.To);
+        Assert.Same(oldest, Assert.Single(forward.Batches));
     }
 
     [Fact]
     public void A_replica_that_alone_knows_of_forwarded_commands_tells_the_leader_before_it_gives_up_the_view()
     {
         var forwarded = SignedCommands(client: 2, first: 1);
-        var effects = _replica.Advance(new ReplicaEvent.CommandsArrived([forwarded], PassedOn: true) { ForwardedBy = new ReplicaId(0) });
-        Assert.Empty(effects.OfType<Effect.PassOn>());
-        var timer = effects.OfType<Effect.StartTimer>().Single(start => start.Timer.Kind == TimerKind.PassOn);
+        var effects = _replica.Advance(new ReplicaEvent.CommandsArrived([forwarded], IsForwarded: true) { ForwardedBy = new ReplicaId(0) });
+        Assert.Empty(effects.OfType<Effect.Forward>());
+        var timer = effects.OfType<Effect.StartTimer>().Single(start => start.Timer.Kind == TimerKind.Forward);
         Assert.True(timer.After < effects.OfType<Effect.StartTimer>().Single(start => start.Timer.Kind == TimerKind.View).After);
 
-        var passOn = Assert.Single(_replica.Advance(new ReplicaEvent.TimerFired(timer.Timer)).OfType<Effect.PassOn>());
+        var forward = Assert.Single(_replica.Advance(new ReplicaEvent.TimerFired(timer.Timer)).OfType<Effect.Forward>());
 
-        Assert.Equal(new ReplicaId(1), passOn.To);
-        Assert.Same(forwarded, Assert.Single(passOn.Segments));
+        Assert.Equal(new ReplicaId(1), forward.To);
+        Assert.Same(forwarded, Assert.Single(forward.Batches));
     }
 
     [Fact]

@@ -74,14 +74,14 @@ internal sealed class Inputs
         block.Id == Genesis.Id ? GenesisQc : Certify(new VoteStatement(block.Epoch, block.View, block.Id, Phase.Generic));
 
     public QuorumCertificate Certify(VoteStatement statement) =>
-        _verifier.Combine(statement, [.. Committee.Members.Take(Committee.Quorum).Select(signer => ShareOf(signer, statement))]).Certificate!.Value;
+        _verifier.Combine(statement, [.. Committee.Validators.Take(Committee.Quorum).Select(signer => ShareOf(signer, statement))]).Certificate!.Value;
 
     public TimeoutCertificate GiveUp(long view) => GivenUp(view).Value;
 
     public Verified<TimeoutCertificate> GivenUp(long view)
     {
         var statement = new ComplaintStatement(Committee.Epoch, new View(view));
-        return _verifier.Combine(statement, [.. Committee.Members.Take(Committee.Quorum).Select(signer => ShareOf(signer, statement))]).Certificate!;
+        return _verifier.Combine(statement, [.. Committee.Validators.Take(Committee.Quorum).Select(signer => ShareOf(signer, statement))]).Certificate!;
     }
 
     public SignatureShare ShareOf(ReplicaId signer, VoteStatement statement) =>

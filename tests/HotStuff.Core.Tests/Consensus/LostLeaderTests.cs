@@ -17,7 +17,7 @@ public sealed class LostLeaderTests
         Assert.Equal([Whole], ViewTimers(replica.Advance(Commands())));
         Assert.Empty(ViewTimers(Lose(replica, 2)));
         Assert.Equal([Part], ViewTimers(Lose(replica, 1)));
-        Assert.Equal([Whole], ViewTimers(replica.Advance(new ReplicaEvent.PeerProven(new ReplicaId(1)))));
+        Assert.Equal([Whole], ViewTimers(replica.Advance(new ReplicaEvent.PeerAuthenticated(new ReplicaId(1)))));
     }
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class LostLeaderTests
         for (var i = 0; i < 10; i++)
         {
             starts += ViewTimers(Lose(replica, 1)).Count;
-            starts += ViewTimers(replica.Advance(new ReplicaEvent.PeerProven(new ReplicaId(1)))).Count;
+            starts += ViewTimers(replica.Advance(new ReplicaEvent.PeerAuthenticated(new ReplicaId(1)))).Count;
         }
 
         Assert.Equal(2, starts);
@@ -48,10 +48,10 @@ public sealed class LostLeaderTests
     public void When_a_replica_disconnects_the_next_leader_gets_the_commands_that_it_has_not_been_sent()
     {
         var replica = _inputs.Started(3);
-        replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: true) { ForwardedBy = new(0) });
-        var passed = Assert.Single(Lose(replica, 0).OfType<Effect.PassOn>());
-        Assert.Equal((1, 1), (passed.To.Index, passed.Segments.Length));
-        Assert.Empty(Lose(replica, 1).OfType<Effect.PassOn>());
+        replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], IsForwarded: true) { ForwardedBy = new(0) });
+        var passed = Assert.Single(Lose(replica, 0).OfType<Effect.Forward>());
+        Assert.Equal((1, 1), (passed.To.Index, passed.Batches.Length));
+        Assert.Empty(Lose(replica, 1).OfType<Effect.Forward>());
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class LostLeaderTests
         var block = _inputs.Child(_inputs.Genesis, view: 1, first: 1, proposer: leaders.LeaderAfter(_inputs.Genesis));
         var (next, deputy) = (leaders.LeaderAfter(block), leaders.LeaderAfterTimeout(new View(2)));
         Assert.NotEqual(next, deputy);
-        var self = _inputs.Committee.Members.First(member => member != next && member != deputy);
+        var self = _inputs.Committee.Validators.First(member => member != next && member != deputy);
         var voter = new Replica(
             _inputs.Committee, new ChainedRules(), leaders, _inputs.Keys.Signers[self.Index], DefaultOptions, RecoveredState.Fresh(_inputs.Committee.Chain));
         voter.Advance(new ReplicaEvent.Started());
@@ -72,7 +72,7 @@ public sealed class LostLeaderTests
         Assert.Equal([Whole], ViewTimers(voter.Take(_inputs, new NextView(deputy, _inputs.Certify(block), _inputs.GiveUp(1)))));
     }
 
-    private static ReplicaEvent Commands() => new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: false);
+    private static ReplicaEvent Commands() => new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], IsForwarded: false);
 
     private static ImmutableArray<Effect> Lose(Replica replica, int peer) => replica.Advance(new ReplicaEvent.PeerLost(new ReplicaId(peer)));
 

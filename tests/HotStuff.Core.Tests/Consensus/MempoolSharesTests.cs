@@ -3,7 +3,7 @@ namespace HotStuff.Consensus.Tests;
 /// <summary>One origin's commands cannot take another origin's capacity in the mempool or its share of blocks.</summary>
 public class MempoolSharesTests
 {
-    private static readonly HashSet<SegmentKey> Nothing = [];
+    private static readonly HashSet<BatchKey> Nothing = [];
     private static readonly ReplicaId Greedy = new(1);
     private static readonly ReplicaId Modest = new(2);
 
@@ -27,7 +27,7 @@ public class MempoolSharesTests
         var greedy = Enumerable.Range(1, 8).Select(i => SignedCommands(client: 100, first: i)).ToList();
         var own = SignedCommands(client: 1, first: 1);
         var modest = SignedCommands(client: 2, first: 1);
-        greedy.ForEach(segment => _mempool.Add(segment, Greedy));
+        greedy.ForEach(batch => _mempool.Add(batch, Greedy));
         _mempool.Add(own, forwardedBy: null);
         _mempool.Add(modest, Modest);
 
@@ -38,20 +38,20 @@ public class MempoolSharesTests
     public void Bytes_count_as_much_as_commands()
     {
         var small = Enumerable.Range(1, 6).Select(i => SignedCommands(client: 1, first: i)).ToList();
-        var large = Enumerable.Range(1, 2).Select(i => Formats.Default.CreateSegment(new ClientId(100), i, [new byte[1_200]])).ToList();
-        large.ForEach(segment => _mempool.Add(segment, Greedy));
-        small.ForEach(segment => _mempool.Add(segment, forwardedBy: null));
+        var large = Enumerable.Range(1, 2).Select(i => Formats.Default.CreateBatch(new ClientId(100), i, [new byte[1_200]])).ToList();
+        large.ForEach(batch => _mempool.Add(batch, Greedy));
+        small.ForEach(batch => _mempool.Add(batch, forwardedBy: null));
 
         Assert.Equal([.. small, large[0]], Pick(100, maxBytes: 3_000));
     }
 
     [Fact]
-    public void Segments_as_large_as_a_block_have_precedence_in_one_block_of_four_and_origins_alternate()
+    public void Batches_as_large_as_a_block_have_precedence_in_one_block_of_four_and_origins_alternate()
     {
         var large = SignedCommands(client: 100, first: 1, count: 4);
         var small = Enumerable.Range(1, 8).Select(i => SignedCommands(client: 1, first: i)).ToList();
         _mempool.Add(large, Greedy);
-        small.ForEach(segment => _mempool.Add(segment, forwardedBy: null));
+        small.ForEach(batch => _mempool.Add(batch, forwardedBy: null));
 
         var withLarge = Enumerable.Range(0, 16).Where(proposals => Pick(4, proposals: proposals).Contains(large)).ToList();
 
@@ -59,7 +59,7 @@ public class MempoolSharesTests
     }
 
     [Fact]
-    public void Picking_twice_for_the_same_block_gives_the_same_segments()
+    public void Picking_twice_for_the_same_block_gives_the_same_batches()
     {
         _mempool.Add(SignedCommands(client: 100, first: 1, count: 4), Greedy);
         _mempool.Add(SignedCommands(client: 1, first: 1, count: 4), forwardedBy: null);
@@ -69,11 +69,11 @@ public class MempoolSharesTests
     }
 
     [Fact]
-    public void A_segment_that_another_origin_brought_first_has_its_place_in_both_queues_and_is_picked_and_removed_once()
+    public void A_batch_that_another_origin_brought_first_has_its_place_in_both_queues_and_is_picked_and_removed_once()
     {
         var shared = SignedCommands(client: 1, first: 1);
         var greedy = Enumerable.Range(1, 8).Select(i => SignedCommands(client: 100, first: i)).ToList();
-        greedy.ForEach(segment => _mempool.Add(segment, Greedy));
+        greedy.ForEach(batch => _mempool.Add(batch, Greedy));
         _mempool.Add(shared, Greedy);
         _mempool.Add(shared, forwardedBy: null);
         _mempool.Add(shared, Modest);
@@ -101,12 +101,12 @@ public class MempoolSharesTests
         MempoolBounds Of(int replicas) => MempoolBounds.Of(options, new Committee(default, Epoch.Genesis, replicas));
     }
 
-    private IEnumerable<CommandSegment> Pick(int maxCommands, int maxBytes = 10_000, long proposals = 0) =>
+    private IEnumerable<CommandBatch> Pick(int maxCommands, int maxBytes = 10_000, long proposals = 0) =>
         _mempool.Pick(Nothing, maxCommands, maxBytes, proposals);
 
-    private static Block BlockOf(IReadOnlyList<CommandSegment> segments)
+    private static Block BlockOf(IReadOnlyList<CommandBatch> batches)
     {
         var inputs = new Inputs();
-        return Formats.Default.CreateBlock(inputs.Committee.Chain, Epoch.Genesis, new View(1), new Height(1), default, inputs.GenesisQc, segments);
+        return Formats.Default.CreateBlock(inputs.Committee.Chain, Epoch.Genesis, new View(1), new Height(1), default, inputs.GenesisQc, batches);
     }
 }

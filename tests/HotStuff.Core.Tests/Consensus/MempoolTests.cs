@@ -2,7 +2,7 @@ namespace HotStuff.Consensus.Tests;
 
 public class MempoolTests
 {
-    private static readonly HashSet<SegmentKey> Nothing = [];
+    private static readonly HashSet<BatchKey> Nothing = [];
 
     private readonly Mempool _mempool = new(maxCommands: 10, maxBytes: 10_000);
 
@@ -25,23 +25,23 @@ public class MempoolTests
     [Fact]
     public void Bytes_are_bounded_too()
     {
-        var segment = SignedCommands(client: 1, first: 1);
-        var mempool = new Mempool(maxCommands: 10, maxBytes: segment.Encoded.Length);
+        var batch = SignedCommands(client: 1, first: 1);
+        var mempool = new Mempool(maxCommands: 10, maxBytes: batch.Encoded.Length);
 
-        Assert.True(mempool.Add(segment, own: true));
+        Assert.True(mempool.Add(batch, own: true));
         Assert.False(mempool.Add(SignedCommands(client: 1, first: 2), own: true));
     }
 
     [Fact]
-    public void A_segment_that_is_known_or_was_committed_lately_is_not_added_again()
+    public void A_batch_that_is_known_or_was_committed_lately_is_not_added_again()
     {
-        var segment = SignedCommands(client: 1, first: 1);
-        _mempool.Add(segment, own: true);
-        Assert.True(_mempool.Add(segment, own: true));
+        var batch = SignedCommands(client: 1, first: 1);
+        _mempool.Add(batch, own: true);
+        Assert.True(_mempool.Add(batch, own: true));
         Assert.Equal(1, _mempool.Commands);
 
-        _mempool.Remove(BlockOf(segment));
-        Assert.True(_mempool.Add(segment, own: true));
+        _mempool.Remove(BlockOf(batch));
+        Assert.True(_mempool.Add(batch, own: true));
         Assert.True(_mempool.IsEmpty);
 
         var early = SignedCommands(client: 2, first: 1);
@@ -51,33 +51,33 @@ public class MempoolTests
     }
 
     [Fact]
-    public void Segments_are_picked_in_the_order_of_their_arrival_within_the_limits()
+    public void Batches_are_picked_in_the_order_of_their_arrival_within_the_limits()
     {
-        var segments = Enumerable.Range(0, 5).Select(i => SignedCommands(client: 5 - i, first: 1, count: 2)).ToList();
-        segments.ForEach(segment => _mempool.Add(segment, own: true));
+        var batches = Enumerable.Range(0, 5).Select(i => SignedCommands(client: 5 - i, first: 1, count: 2)).ToList();
+        batches.ForEach(batch => _mempool.Add(batch, own: true));
 
-        Assert.Equal(segments, _mempool.Pick(Nothing, 10, 10_000));
-        Assert.Equal(segments.Take(2), _mempool.Pick(Nothing, 5, 10_000));
-        Assert.Equal(segments.Take(3), _mempool.Pick(Nothing, 10, 3 * segments[0].Encoded.Length));
-        Assert.Equal(segments.Skip(1).Take(2), _mempool.Pick(new HashSet<SegmentKey> { segments[0].Key }, 4, 10_000));
+        Assert.Equal(batches, _mempool.Pick(Nothing, 10, 10_000));
+        Assert.Equal(batches.Take(2), _mempool.Pick(Nothing, 5, 10_000));
+        Assert.Equal(batches.Take(3), _mempool.Pick(Nothing, 10, 3 * batches[0].Encoded.Length));
+        Assert.Equal(batches.Skip(1).Take(2), _mempool.Pick(new HashSet<BatchKey> { batches[0].Key }, 4, 10_000));
         Assert.Equal(10, _mempool.Commands);
     }
 
     [Fact]
-    public void Local_segments_can_be_picked_separately_from_forwarded_ones()
+    public void Local_batches_can_be_picked_separately_from_forwarded_ones()
     {
         var own = SignedCommands(client: 1, first: 1);
         _mempool.Add(SignedCommands(client: 2, first: 1), own: false);
         _mempool.Add(own, own: true);
 
         Assert.Same(own, Assert.Single(_mempool.PickOwn(Nothing, 10, 10_000)));
-        Assert.Empty(_mempool.PickOwn(new HashSet<SegmentKey> { own.Key }, 10, 10_000));
+        Assert.Empty(_mempool.PickOwn(new HashSet<BatchKey> { own.Key }, 10, 10_000));
         Assert.True(_mempool.IsOwn(own.Key));
         Assert.False(_mempool.IsOwn(SignedCommands(client: 2, first: 1).Key));
     }
 
     [Fact]
-    public void A_segment_above_the_preferred_block_size_goes_alone_and_does_not_block_later_ones()
+    public void A_batch_above_the_preferred_block_size_goes_alone_and_does_not_block_later_ones()
     {
         var large = SignedCommands(client: 1, first: 1, count: 5);
         var small = SignedCommands(client: 2, first: 1);
@@ -85,11 +85,11 @@ public class MempoolTests
         _mempool.Add(small, own: true);
 
         Assert.Same(large, Assert.Single(_mempool.Pick(Nothing, 2, 10_000)));
-        Assert.Same(small, Assert.Single(_mempool.Pick(new HashSet<SegmentKey> { large.Key }, 2, 10_000)));
+        Assert.Same(small, Assert.Single(_mempool.Pick(new HashSet<BatchKey> { large.Key }, 2, 10_000)));
     }
 
     [Fact]
-    public void Pending_local_segments_are_overdue_at_every_second_check()
+    public void Pending_local_batches_are_overdue_at_every_second_check()
     {
         var own = SignedCommands(client: 1, first: 1);
         _mempool.Add(own, own: true);
@@ -106,35 +106,35 @@ public class MempoolTests
     }
 
     [Fact]
-    public void A_forwarded_segment_becomes_local_when_a_client_submits_it()
+    public void A_forwarded_batch_becomes_local_when_a_client_submits_it()
     {
-        var segment = SignedCommands(client: 1, first: 1);
-        _mempool.Add(segment, own: false);
-        _mempool.Add(segment, own: true);
-        _mempool.Add(segment, own: false);
+        var batch = SignedCommands(client: 1, first: 1);
+        _mempool.Add(batch, own: false);
+        _mempool.Add(batch, own: true);
+        _mempool.Add(batch, own: false);
 
         Overdue();
-        Assert.Equal([segment], Overdue());
+        Assert.Equal([batch], Overdue());
     }
 
     [Fact]
     public void At_most_one_block_of_commands_is_overdue_at_a_time_and_the_rest_follows()
     {
-        var segments = Enumerable.Range(1, 5).Select(i => SignedCommands(client: i, first: 1, count: 2)).ToList();
-        segments.ForEach(segment => _mempool.Add(segment, own: true));
+        var batches = Enumerable.Range(1, 5).Select(i => SignedCommands(client: i, first: 1, count: 2)).ToList();
+        batches.ForEach(batch => _mempool.Add(batch, own: true));
 
         Overdue();
-        Assert.Equal(segments[..2], Overdue(4));
-        Assert.Equal(segments[2..4], Overdue(4));
-        Assert.Equal(segments[..2], Overdue(4));
+        Assert.Equal(batches[..2], Overdue(4));
+        Assert.Equal(batches[2..4], Overdue(4));
+        Assert.Equal(batches[..2], Overdue(4));
     }
 
-    private static Block BlockOf(CommandSegment segment)
+    private static Block BlockOf(CommandBatch batch)
     {
         var inputs = new Inputs();
         return Formats.Default.CreateBlock(
-            inputs.Committee.Chain, Epoch.Genesis, new View(1), new Height(1), default, inputs.GenesisQc, [segment]);
+            inputs.Committee.Chain, Epoch.Genesis, new View(1), new Height(1), default, inputs.GenesisQc, [batch]);
     }
 
-    private IEnumerable<CommandSegment> Overdue(int maxCommands = 10) => _mempool.Overdue(maxCommands, 10_000);
+    private IEnumerable<CommandBatch> Overdue(int maxCommands = 10) => _mempool.Overdue(maxCommands, 10_000);
 }

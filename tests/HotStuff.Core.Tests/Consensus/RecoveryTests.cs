@@ -16,8 +16,8 @@ public sealed class RecoveryTests
         Assert.Empty(Inquiries(replica.Take(_inputs, Answer(1))));
         var again = Expire(replica, TimerKind.Inquiry);
         Assert.Equal([0, 2], Inquiries(again));
-        Assert.Equal([2], Inquiries(replica.Advance(new ReplicaEvent.PeerProven(new ReplicaId(2)))));
-        Assert.Empty(Inquiries(replica.Advance(new ReplicaEvent.PeerProven(new ReplicaId(1)))));
+        Assert.Equal([2], Inquiries(replica.Advance(new ReplicaEvent.PeerAuthenticated(new ReplicaId(2)))));
+        Assert.Empty(Inquiries(replica.Advance(new ReplicaEvent.PeerAuthenticated(new ReplicaId(1)))));
     }
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed class RecoveryTests
         replica.Take(_inputs, Answer(0));
         replica.Take(_inputs, Answer(1));
         Expire(replica, TimerKind.Recovery);
-        Assert.Equal([2], Inquiries(replica.Advance(new ReplicaEvent.PeerProven(new ReplicaId(2)))));
+        Assert.Equal([2], Inquiries(replica.Advance(new ReplicaEvent.PeerAuthenticated(new ReplicaId(2)))));
 
         var blocks = _inputs.Chain(_inputs.Genesis, 1, 2);
         var late = replica.Take(_inputs, Answer(2, held: Held("vote", blocks[1])));
@@ -93,7 +93,7 @@ public sealed class RecoveryTests
     public void A_starting_leader_does_not_propose_before_it_has_recovered()
     {
         var (replica, _) = Start(1);
-        Assert.Empty(replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(1, 1)], PassedOn: false)).OfType<Effect.Broadcast>());
+        Assert.Empty(replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(1, 1)], IsForwarded: false)).OfType<Effect.Broadcast>());
         replica.Take(_inputs, Answer(0, about: 1));
         replica.Take(_inputs, Answer(3, about: 1));
         Assert.Single(replica.Take(_inputs, Answer(2, about: 1)).OfType<Effect.Broadcast>());
@@ -205,7 +205,7 @@ public sealed class RecoveryTests
         replica.Take(_inputs, new NextView(new ReplicaId(0), _inputs.GenesisQc, _inputs.GiveUp(4)));
         var asked = replica.Take(_inputs, new Inquiry(new ReplicaId(3), Number) { Floor = new View(6) });
         Assert.Equal(new View(4), Assert.Single(asked.TakeWhile(effect => effect is not Effect.Send).OfType<Effect.Persist>()).Record.HighTc!.View);
-        Assert.Empty(Assert.IsType<Proposal>(Assert.Single(asked.OfType<Effect.Broadcast>()).Message).Block.Segments);
+        Assert.Empty(Assert.IsType<Proposal>(Assert.Single(asked.OfType<Effect.Broadcast>()).Message).Block.Batches);
     }
 
     [Fact]
@@ -303,7 +303,7 @@ public sealed class RecoveryTests
         var inputs = new Inputs(1);
         var replica = inputs.Replica(0, recovered: RecoveredState.Fresh(inputs.Committee.Chain) with { Inquiry = Number });
         replica.Advance(new ReplicaEvent.Started());
-        Assert.Single(replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(1, 1)], PassedOn: false)).OfType<Effect.Broadcast>());
+        Assert.Single(replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(1, 1)], IsForwarded: false)).OfType<Effect.Broadcast>());
     }
 
     private static TimeSpan TimeToRecover(ImmutableArray<Effect> started) =>

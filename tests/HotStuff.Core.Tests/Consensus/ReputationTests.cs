@@ -16,19 +16,19 @@ public class ReputationTests
         {
             Assert.Equal(view % 4, Leaders.LeaderAfter(block).Index);
             block = Extend(Leaders, block, view);
-            Assert.Empty(block.Suspensions);
+            Assert.Empty(block.Exclusions);
         }
     }
 
     [Fact]
-    public void The_leader_of_a_skipped_view_is_suspended_and_for_longer_the_next_time()
+    public void The_leader_of_a_skipped_view_is_excluded_and_for_longer_the_next_time()
     {
         var block = Extend(Leaders, Extend(Leaders, _inputs.Genesis, 1), 3);
-        var suspension = Assert.Single(block.Suspensions);
+        var exclusion = Assert.Single(block.Exclusions);
 
-        Assert.Equal(new Suspension(new ReplicaId(2), new View(3 + (32 * 4)), 1), suspension);
+        Assert.Equal(new Exclusion(new ReplicaId(2), new View(3 + (32 * 4)), 1), exclusion);
 
-        while (block.View < suspension.Until)
+        while (block.View < exclusion.Until)
         {
             Assert.NotEqual(2, Leaders.LeaderAfter(block).Index);
             block = Extend(Leaders, block, block.View.Number + 1);
@@ -37,24 +37,24 @@ public class ReputationTests
         while (Leaders.LeaderAfter(block).Index != 2)
             block = Extend(Leaders, block, block.View.Number + 1);
         block = Extend(Leaders, block, block.View.Number + 2);
-        Assert.Equal(new Suspension(new ReplicaId(2), block.View.Plus(32 * 4 * 4), 2), Assert.Single(block.Suspensions));
+        Assert.Equal(new Exclusion(new ReplicaId(2), block.View.Plus(32 * 4 * 4), 2), Assert.Single(block.Exclusions));
     }
 
     [Fact]
     public void A_replica_regains_its_reputation_once_its_block_is_extended()
     {
         var block = Extend(Leaders, Extend(Leaders, _inputs.Genesis, 1), 3);
-        while (block.View <= block.Suspensions.Select(suspension => suspension.Until).FirstOrDefault() || Leaders.LeaderAfter(block).Index != 2)
+        while (block.View <= block.Exclusions.Select(exclusion => exclusion.Until).FirstOrDefault() || Leaders.LeaderAfter(block).Index != 2)
             block = Extend(Leaders, block, block.View.Number + 1);
 
         var own = Extend(Leaders, block, block.View.Number + 1);
         Assert.Equal(2, own.Proposer.Index);
-        Assert.Single(own.Suspensions);
-        Assert.Empty(Extend(Leaders, own, own.View.Number + 1).Suspensions);
+        Assert.Single(own.Exclusions);
+        Assert.Empty(Extend(Leaders, own, own.View.Number + 1).Exclusions);
     }
 
     [Fact]
-    public void Never_more_than_f_are_suspended_and_each_voter_computes_the_same()
+    public void Never_more_than_f_are_excluded_and_each_voter_computes_the_same()
     {
         Gen.Select(Gen.Int[1, 10], Gen.Int[1, 6].Array[1, 200]).Sample((size, steps) =>
         {
@@ -64,16 +64,16 @@ public class ReputationTests
             foreach (var step in steps)
             {
                 block = Extend(leaders, block, block.View.Number + step, inputs);
-                Assert.True(block.Suspensions.Length <= inputs.Committee.MaxFaulty);
-                Assert.Equal(block.Suspensions, block.Suspensions.OrderBy(suspension => suspension.Replica));
-                Assert.Equal(block.Suspensions.Length, block.Suspensions.Select(suspension => suspension.Replica).Distinct().Count());
+                Assert.True(block.Exclusions.Length <= inputs.Committee.MaxFaulty);
+                Assert.Equal(block.Exclusions, block.Exclusions.OrderBy(exclusion => exclusion.Replica));
+                Assert.Equal(block.Exclusions.Length, block.Exclusions.Select(exclusion => exclusion.Replica).Distinct().Count());
                 Assert.True(inputs.Committee.Contains(leaders.LeaderAfter(block)));
             }
         });
     }
 
     [Fact]
-    public void A_block_that_states_other_suspensions_is_refused()
+    public void A_block_that_states_other_exclusions_is_refused()
     {
         var replica = new Replica(
             _inputs.Committee, new ChainedRules(), Leaders, _inputs.Keys.Signers[3], DefaultOptions, RecoveredState.Fresh(_inputs.Committee.Chain));
@@ -86,7 +86,7 @@ public class ReputationTests
             new ReplicaId(1),
             _inputs.GenesisQc,
             [],
-            [new Suspension(new ReplicaId(2), new View(99), 1)]);
+            [new Exclusion(new ReplicaId(2), new View(99), 1)]);
 
         var effects = replica.Take(_inputs, _inputs.Propose(libel));
 
@@ -122,7 +122,7 @@ public class ReputationTests
         for (var i = 0; i < 30 && !cluster.Replicas[0].Committed.TakeLast(4).Any(block => block.Proposer.Index == 3); i++)
             Commit(300);
         Assert.Contains(cluster.Replicas[0].Committed, block => block.Proposer.Index == 3);
-        Assert.Empty(cluster.Replicas[0].Committed[^1].Suspensions);
+        Assert.Empty(cluster.Replicas[0].Committed[^1].Exclusions);
 
         void Commit(int commands)
         {
@@ -146,6 +146,6 @@ public class ReputationTests
             at == parent.View.Next ? leaders.LeaderAfter(parent) : leaders.LeaderAfterTimeout(at),
             inputs.Certify(parent),
             [],
-            leaders.SuspensionsAfter(parent, at));
+            leaders.ExclusionsAfter(parent, at));
     }
 }

@@ -46,7 +46,7 @@ public class ReservationTests
         var leader = _inputs.Started(2);
         leader.Take(_inputs, _inputs.Propose(_first));
         leader.Happens(new ReplicaEvent.TimeoutCertificateFormed(_inputs.GivenUp(1)));
-        var effects = leader.Happens(new ReplicaEvent.CommandsArrived([SignedCommands(1, 1)], PassedOn: false));
+        var effects = leader.Happens(new ReplicaEvent.CommandsArrived([SignedCommands(1, 1)], IsForwarded: false));
         Assert.Single(effects.Messages().OfType<Proposal>());
         Assert.True(IndexOf<Effect.Broadcast>(effects) > IndexOf<Effect.Persist>(effects));
     }

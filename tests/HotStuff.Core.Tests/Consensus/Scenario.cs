@@ -28,9 +28,9 @@ internal static class Scenario
     public static IEnumerable<string> Electing =>
         ProtocolRules.Names.Where(protocol => LeaderElections.DefaultOf(protocol) == LeaderElections.Default);
 
-    /// <summary>The command segments in a replica's committed blocks.</summary>
-    public static IEnumerable<CommandSegment> CommittedSegments(this SimulatedReplica replica) =>
-        replica.Committed.SelectMany(block => block.Segments);
+    /// <summary>The command batches in a replica's committed blocks.</summary>
+    public static IEnumerable<CommandBatch> CommittedBatches(this SimulatedReplica replica) =>
+        replica.Committed.SelectMany(block => block.Batches);
 
     public static bool HasExecuted(this SimulatedReplica replica, long commands) => replica.IsUp && replica.State.CommandsExecuted >= commands;
 

@@ -34,11 +34,11 @@ public class ShuffledTests
             Assert.NotEqual(regulars[^1], deputies[^1]);
             Assert.True(view == 1 || regulars[^1] != regulars[^2]);
             block = Extend(leaders, block, view, regulars[^1], inputs);
-            Assert.Empty(block.Suspensions);
+            Assert.Empty(block.Exclusions);
         }
 
-        Assert.All(inputs.Committee.Members, replica => Assert.InRange(regulars.Count(leader => leader == replica), Rounds * 3 / 4, Rounds * 5 / 4));
-        Assert.Equal(inputs.Committee.Members, deputies.Skip(size - 1).Take(size).Order());
+        Assert.All(inputs.Committee.Validators, replica => Assert.InRange(regulars.Count(leader => leader == replica), Rounds * 3 / 4, Rounds * 5 / 4));
+        Assert.Equal(inputs.Committee.Validators, deputies.Skip(size - 1).Take(size).Order());
     }
 
     [Theory]
@@ -66,74 +66,74 @@ public class ShuffledTests
 
         var block = Extend(Leaders, parent, 2, Leaders.LeaderAfterTimeout(new View(2)));
 
-        Assert.Equal(regular, Assert.Single(block.Suspensions).Replica);
-        Assert.Empty(Extend(Leaders, parent, 2, regular).Suspensions);
+        Assert.Equal(regular, Assert.Single(block.Exclusions).Replica);
+        Assert.Empty(Extend(Leaders, parent, 2, regular).Exclusions);
     }
 
     [Fact]
-    public void A_leader_whose_view_was_certified_in_part_only_is_suspended_and_nobody_else()
+    public void A_leader_whose_view_was_certified_in_part_only_is_excluded_and_nobody_else()
     {
         var parent = Extend(Leaders, _inputs.Genesis, 1, Leaders.LeaderAfter(_inputs.Genesis));
 
-        var suspensions = Leaders.SuspensionsAfter(parent, new View(2), Leaders.LeaderAfterTimeout(new View(2)), parentFinished: false);
+        var exclusions = Leaders.ExclusionsAfter(parent, new View(2), Leaders.LeaderAfterTimeout(new View(2)), parentFinished: false);
 
-        Assert.Equal(parent.Proposer, Assert.Single(suspensions).Replica);
+        Assert.Equal(parent.Proposer, Assert.Single(exclusions).Replica);
     }
 
     [Fact]
-    public void A_suspended_replica_leads_no_regular_view_until_its_suspension_is_over_and_each_further_one_is_longer()
+    public void An_excluded_replica_leads_no_regular_view_until_its_exclusion_is_over_and_each_further_one_is_longer()
     {
         var first = Extend(Leaders, _inputs.Genesis, 1, Leaders.LeaderAfter(_inputs.Genesis));
         var block = Extend(Leaders, first, 2, Leaders.LeaderAfterTimeout(new View(2)));
-        var suspension = Assert.Single(block.Suspensions);
-        Assert.Equal(1, suspension.Failures);
-        Assert.InRange(suspension.Until.Number, 2 + (128 * 7), 2 + (2 * 128 * 7));
+        var exclusion = Assert.Single(block.Exclusions);
+        Assert.Equal(1, exclusion.Failures);
+        Assert.InRange(exclusion.Until.Number, 2 + (128 * 7), 2 + (2 * 128 * 7));
 
-        while (block.View < suspension.Until)
+        while (block.View < exclusion.Until)
         {
             var leader = Leaders.LeaderAfter(block);
-            Assert.NotEqual(suspension.Replica, leader);
+            Assert.NotEqual(exclusion.Replica, leader);
             Assert.NotEqual(Leaders.LeaderAfterTimeout(block.View.Next), leader);
             block = Extend(Leaders, block, block.View.Number + 1, leader);
         }
 
-        while (Leaders.LeaderAfter(block) != suspension.Replica)
+        while (Leaders.LeaderAfter(block) != exclusion.Replica)
             block = Extend(Leaders, block, block.View.Number + 1, Leaders.LeaderAfter(block));
         var again = Extend(Leaders, block, block.View.Number + 1, Leaders.LeaderAfterTimeout(block.View.Next));
-        Assert.Equal(2, Assert.Single(again.Suspensions).Failures);
-        Assert.InRange(again.Suspensions[0].Until.Number - again.View.Number, 4 * 128 * 7, 2 * 4 * 128 * 7);
+        Assert.Equal(2, Assert.Single(again.Exclusions).Failures);
+        Assert.InRange(again.Exclusions[0].Until.Number - again.View.Number, 4 * 128 * 7, 2 * 4 * 128 * 7);
 
-        var own = Extend(Leaders, block, block.View.Number + 1, suspension.Replica);
-        Assert.Single(own.Suspensions);
-        Assert.Empty(Extend(Leaders, own, own.View.Number + 1, Leaders.LeaderAfter(own)).Suspensions);
+        var own = Extend(Leaders, block, block.View.Number + 1, exclusion.Replica);
+        Assert.Single(own.Exclusions);
+        Assert.Empty(Extend(Leaders, own, own.View.Number + 1, Leaders.LeaderAfter(own)).Exclusions);
     }
 
     [Fact]
-    public void A_block_that_a_suspended_replica_proposes_as_deputy_does_not_end_its_suspension()
+    public void A_block_that_an_excluded_replica_proposes_as_deputy_does_not_end_its_exclusion()
     {
         var first = Extend(Leaders, _inputs.Genesis, 1, Leaders.LeaderAfter(_inputs.Genesis));
         var block = Extend(Leaders, first, 2, Leaders.LeaderAfterTimeout(new View(2)));
-        var suspended = Assert.Single(block.Suspensions).Replica;
-        while (Leaders.LeaderAfterTimeout(block.View.Next) != suspended)
+        var excluded = Assert.Single(block.Exclusions).Replica;
+        while (Leaders.LeaderAfterTimeout(block.View.Next) != excluded)
             block = Extend(Leaders, block, block.View.Number + 1, Leaders.LeaderAfter(block));
 
-        var own = Extend(Leaders, block, block.View.Number + 1, suspended);
+        var own = Extend(Leaders, block, block.View.Number + 1, excluded);
 
-        Assert.Contains(suspended, Extend(Leaders, own, own.View.Number + 1, Leaders.LeaderAfter(own)).Suspensions.Select(suspension => suspension.Replica));
+        Assert.Contains(excluded, Extend(Leaders, own, own.View.Number + 1, Leaders.LeaderAfter(own)).Exclusions.Select(exclusion => exclusion.Replica));
     }
 
     [Fact]
-    public void Suspensions_that_start_in_one_round_expire_at_different_times()
+    public void Exclusions_that_start_in_one_round_expire_at_different_times()
     {
         var block = _inputs.Genesis;
-        while (block.Suspensions.Length < 2)
+        while (block.Exclusions.Length < 2)
             block = Extend(Leaders, block, block.View.Number + 1, Leaders.LeaderAfterTimeout(block.View.Next));
 
-        Assert.InRange(Math.Abs(block.Suspensions[0].Until.Number - block.Suspensions[1].Until.Number), 100, long.MaxValue);
+        Assert.InRange(Math.Abs(block.Exclusions[0].Until.Number - block.Exclusions[1].Until.Number), 100, long.MaxValue);
     }
 
     [Fact]
-    public void Never_more_than_f_are_suspended_and_the_last_leader_that_failed_is_among_them()
+    public void Never_more_than_f_are_excluded_and_the_last_leader_that_failed_is_among_them()
     {
         Gen.Select(Gen.Int[4, 10], Gen.Select(Gen.Int[1, 4], Gen.Bool, Gen.Bool).Array[1, 100]).Sample((size, steps) =>
         {
@@ -147,11 +147,11 @@ public class ShuffledTests
                 var failed = finished ? leaders.LeaderAfter(block) : block.Proposer;
                 block = Extend(leaders, block, view.Number, takesOver ? leaders.LeaderAfterTimeout(view) : leaders.LeaderAfter(block), inputs, finished);
 
-                Assert.True(block.Suspensions.Length <= inputs.Committee.MaxFaulty);
-                Assert.Equal(block.Suspensions, block.Suspensions.OrderBy(suspension => suspension.Replica));
-                Assert.Equal(block.Suspensions.Length, block.Suspensions.Select(suspension => suspension.Replica).Distinct().Count());
+                Assert.True(block.Exclusions.Length <= inputs.Committee.MaxFaulty);
+                Assert.Equal(block.Exclusions, block.Exclusions.OrderBy(exclusion => exclusion.Replica));
+                Assert.Equal(block.Exclusions.Length, block.Exclusions.Select(exclusion => exclusion.Replica).Distinct().Count());
                 if (takesOver && step == 1)
-                    Assert.Contains(failed, block.Suspensions.Select(suspension => suspension.Replica));
+                    Assert.Contains(failed, block.Exclusions.Select(exclusion => exclusion.Replica));
                 Assert.True(inputs.Committee.Contains(leaders.LeaderAfter(block)));
             }
         });
@@ -168,6 +168,6 @@ public class ShuffledTests
             proposer,
             inputs.Certify(parent),
             [],
-            leaders.SuspensionsAfter(parent, new View(view), proposer, finished));
+            leaders.ExclusionsAfter(parent, new View(view), proposer, finished));
     }
 }

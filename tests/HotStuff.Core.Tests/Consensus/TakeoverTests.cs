@@ -22,7 +22,7 @@ public class TakeoverTests
     }
 
     [Fact]
-    public void A_takeover_that_does_not_suspend_the_leader_it_replaces_is_refused()
+    public void A_takeover_that_does_not_exclude_the_leader_it_replaces_is_refused()
     {
         var first = Extend(_inputs.Genesis, 1, Leaders.LeaderAfter(_inputs.Genesis));
         var lenient = _inputs.Child(first, 2, proposer: Leaders.LeaderAfterTimeout(new View(2)));
@@ -69,7 +69,7 @@ public class TakeoverTests
         Assert.Empty(late.Take(_inputs, quorum).Sent<Proposal>());
         var proposal = Assert.Single(late.Advance(new ReplicaEvent.TimeoutCertificateFormed(timeout)).Sent<Proposal>());
         Assert.Equal((first.Id, new View(1)), (proposal.Block.Parent, proposal.EntryCertificate!.View));
-        Assert.Equal(Leaders.LeaderAfter(first), Assert.Single(proposal.Block.Suspensions).Replica);
+        Assert.Equal(Leaders.LeaderAfter(first), Assert.Single(proposal.Block.Exclusions).Replica);
 
         var together = Started(deputy, first).Take(_inputs, quorum with { TimeoutCertificate = timeout.Value });
         Assert.Equal(first.Id, Assert.Single(together.Sent<Proposal>()).Block.Parent);
@@ -80,8 +80,8 @@ public class TakeoverTests
     {
         var first = Extend(_inputs.Genesis, 1, Leaders.LeaderAfter(_inputs.Genesis), command: true);
         var deputy = Started(Leaders.LeaderAfterTimeout(new View(2)), first);
-        deputy.Happens(new ReplicaEvent.CommandsArrived([SignedCommands(client: 2, first: 1)], PassedOn: true));
-        var others = _inputs.Committee.Members.Where(replica => replica != Leaders.LeaderAfterTimeout(new View(2))).Select(replica => replica.Index).ToList();
+        deputy.Happens(new ReplicaEvent.CommandsArrived([SignedCommands(client: 2, first: 1)], IsForwarded: true));
+        var others = _inputs.Committee.Validators.Where(replica => replica != Leaders.LeaderAfterTimeout(new View(2))).Select(replica => replica.Index).ToList();
         foreach (var voter in others.Take(2))
             deputy.Take(_inputs, _inputs.VoteOf(voter, first));
 
@@ -109,7 +109,7 @@ public class TakeoverTests
         var (regular, deputy) = (Leaders.LeaderAfter(first), Leaders.LeaderAfterTimeout(new View(2)));
         ReplicaId[] leaders =
             [first.Proposer, regular, deputy, Leaders.LeaderAfter(Extend(first, 2, regular)), Leaders.LeaderAfter(Extend(first, 2, deputy))];
-        return Started(_inputs.Committee.Members.Except(leaders).First(), first);
+        return Started(_inputs.Committee.Validators.Except(leaders).First(), first);
     }
 
     private Replica Started(ReplicaId replica, Block first)
@@ -130,5 +130,5 @@ public class TakeoverTests
         proposer,
         _inputs.Certify(parent),
         command ? [SignedCommands(client: 1, first: view)] : [],
-        Leaders.SuspensionsAfter(parent, new View(view), proposer, parentFinished: true));
+        Leaders.ExclusionsAfter(parent, new View(view), proposer, parentFinished: true));
 }

@@ -39,7 +39,7 @@ public class ValueTests
         var numbers = Enumerable.Range(1, 100).Select(i => ((long)i << 32) | (uint)i).ToArray();
 
         Assert.True(numbers.Select(number => new ClientId((UInt128)number).GetHashCode()).Distinct().Count() > 90);
-        Assert.True(numbers.Select(number => new SegmentKey(default, number, 1).GetHashCode()).Distinct().Count() > 90);
+        Assert.True(numbers.Select(number => new BatchKey(default, number, 1).GetHashCode()).Distinct().Count() > 90);
     }
 
     [Fact]

@@ -20,18 +20,18 @@ public sealed class ClientCommandTests : IDisposable
     }
 
     [Fact]
-    public void A_signed_segment_verifies_and_every_change_of_it_is_refused()
+    public void A_signed_batch_verifies_and_every_change_of_it_is_refused()
     {
-        var segment = Give("pay alice");
-        Assert.Null(Refusal(segment));
+        var batch = Give("pay alice");
+        Assert.Null(Refusal(batch));
 
-        // The verifier has cached the valid segment, which must not make it accept a modified one.
-        for (var at = 0; at < segment.Encoded.Length; at++)
+        // The verifier has cached the valid batch, which must not make it accept a modified one.
+        for (var at = 0; at < batch.Encoded.Length; at++)
         {
-            var bytes = segment.Encoded.ToArray();
+            var bytes = batch.Encoded.ToArray();
             bytes[at] ^= 0x10;
             ReadOnlyMemory<byte> changed = bytes;
-            if (CommandSegment.TryRead(ref changed, 64) is { } read)
+            if (CommandBatch.TryRead(ref changed, 64) is { } read)
                 Assert.Equal(Consensus.Refusal.UnsignedCommands, Refusal(read));
         }
     }
@@ -39,10 +39,10 @@ public sealed class ClientCommandTests : IDisposable
     [Fact]
     public void A_client_cannot_sign_for_another_session()
     {
-        var forged = CommandSegment.Create(Id, new Impostor(_stranger, _client.Client), 1, new Height(100), ["pay mallory"u8.ToArray()]);
+        var forged = CommandBatch.Create(Id, new Impostor(_stranger, _client.Client), 1, new Height(100), ["pay mallory"u8.ToArray()]);
 
         Assert.Equal(Consensus.Refusal.UnsignedCommands, Refusal(forged));
-        Assert.Null(Refusal(CommandSegment.Create(Id, _stranger, 1, new Height(100), ["pay mallory"u8.ToArray()])));
+        Assert.Null(Refusal(CommandBatch.Create(Id, _stranger, 1, new Height(100), ["pay mallory"u8.ToArray()])));
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public sealed class ClientCommandTests : IDisposable
         var rewritten = Give("pay alice").Encoded.ToArray();
         rewritten[^1] ^= 1;
         ReadOnlyMemory<byte> bytes = rewritten;
-        var forged = CommandSegment.TryRead(ref bytes, 64)!;
+        var forged = CommandBatch.TryRead(ref bytes, 64)!;
         var many = Enumerable.Range(1, 40).Select(first => Give($"pay {first}", first)).ToList();
 
         Assert.Null(Refusal(Propose(7, [Give("pay alice")])));
@@ -74,7 +74,7 @@ public sealed class ClientCommandTests : IDisposable
     [Fact]
     public void Unsigned_chains_do_not_check_client_signatures()
     {
-        var unsigned = CommandSegment.Create(new ClientId(1), 1, ["pay alice"u8.ToArray()]);
+        var unsigned = CommandBatch.Create(new ClientId(1), 1, ["pay alice"u8.ToArray()]);
         var (oldChain, _) = KeyGenerator.CreateInAnyFormat("unsigned", 4, new() { Limits = ProtocolLimits.Oldest });
 
         Assert.Null(new MessageVerifier(oldChain).Verify(unsigned.Unchecked()).Reason);
@@ -114,16 +114,16 @@ public sealed class ClientCommandTests : IDisposable
         }
     }
 
-    private CommandSegment Give(string command, int first = 1) =>
-        CommandSegment.Create(Id, _client, first, new Height(100), [System.Text.Encoding.ASCII.GetBytes(command)]);
+    private CommandBatch Give(string command, int first = 1) =>
+        CommandBatch.Create(Id, _client, first, new Height(100), [System.Text.Encoding.ASCII.GetBytes(command)]);
 
-    private Refusal? Refusal(CommandSegment segment) => _verifier.Verify(segment.Unchecked()).Reason;
+    private Refusal? Refusal(CommandBatch batch) => _verifier.Verify(batch.Unchecked()).Reason;
 
     private Refusal? Refusal(Proposal proposal) => _verifier.Verify(proposal.Unchecked()).Reason;
 
-    private static Proposal Propose(long height, IReadOnlyList<CommandSegment> segments)
+    private static Proposal Propose(long height, IReadOnlyList<CommandBatch> batches)
     {
-        var block = Block.Create(Id, Epoch.Genesis, new View(1), new Height(height), new ReplicaId(1), Block.GenesisCertificate(Id), segments);
+        var block = Block.Create(Id, Epoch.Genesis, new View(1), new Height(height), new ReplicaId(1), Block.GenesisCertificate(Id), batches);
         using var signer = Chain.Keys[1].CreateSigner();
         return new Proposal(block, null, signer.Sign(SignedBytes.Proposal(Id, block.Epoch, block.View, block.Id)));
     }

@@ -19,7 +19,7 @@ internal static class EpochEnds
         return i < count ? old with { IdentityKey = keys.IdentityKey, ShareKey = keys.ShareKey } : old;
     }));
 
-    private static EpochChain End(EpochChain chain, Func<CommandSegment, EndStatement> endOf, NextEpoch next, IEnumerable<ReplicaSigner> signers)
+    private static EpochChain End(EpochChain chain, Func<CommandBatch, EndStatement> endOf, NextEpoch next, IEnumerable<ReplicaSigner> signers)
     {
         var (id, change) = (chain.Latest.ChainId, next.ToChange(chain.Latest.Limits));
         var end = endOf(change);

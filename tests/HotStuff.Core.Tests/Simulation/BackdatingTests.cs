@@ -81,7 +81,7 @@ public sealed class BackdatingTests
         cluster.Latency = sent => TimeSpan.FromMilliseconds(sent.From.Index == liar ? 1 : 5);
         var submitted = SimulatedReplica.FirstDay + cluster.Now;
         var times = new List<DateTimeOffset>();
-        cluster.Executed = (_, block, _) => times.AddRange(block.Segments.Select(_ => block.Time!.Value));
+        cluster.Executed = (_, block, _) => times.AddRange(block.Batches.Select(_ => block.Time!.Value));
 
         Assert.True(Executes(cluster, 2, Patience));
 

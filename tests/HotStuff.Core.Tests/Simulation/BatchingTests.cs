@@ -147,14 +147,14 @@ public class BatchingTests
 
     private sealed class Hosts
     {
-        private readonly Dictionary<SegmentKey, int> _inFlight = [];
+        private readonly Dictionary<BatchKey, int> _inFlight = [];
         private readonly int _callers;
         private readonly TimeSpan _delay;
 
         public Hosts(int callers, int delayMs = 1, int blockCommands = 4_096, string protocol = "hotstuff2")
         {
             (_callers, _delay) = (callers, TimeSpan.FromMilliseconds(delayMs));
-            var options = DefaultOptions with { BatchCommands = blockCommands };
+            var options = DefaultOptions with { ProposalMaxCommands = blockCommands };
             Cluster = DefaultCluster(4, protocol, LeaderElections.DefaultOf(protocol), options);
             Cluster.Latency = _ => _delay;
             Cluster.Executed += (replica, block, _) => Answer(replica.Node, block);
@@ -203,11 +203,11 @@ public class BatchingTests
             var awaited = Send();
             Cluster.Executed += (replica, block, _) =>
             {
-                if (replica.Node == 0 && block.Segments.Any(segment => segment.Key == awaited))
+                if (replica.Node == 0 && block.Batches.Any(batch => batch.Key == awaited))
                     awaited = Send();
             };
 
-            SegmentKey Send()
+            BatchKey Send()
             {
                 var batch = SignedCommands(client: 100 + (sent / sessionBatches), first: (sent % sessionBatches * _callers) + 1, _callers);
                 Cluster.Schedule(TimeSpan.FromMilliseconds(pausesMs[sent++ % pausesMs.Length]), () => Cluster.Submit(new ReplicaId(0), batch));
@@ -217,9 +217,9 @@ public class BatchingTests
 
         private void Answer(int host, Block block)
         {
-            foreach (var segment in block.Segments)
+            foreach (var batch in block.Batches)
             {
-                if (_inFlight.GetValueOrDefault(segment.Key, -1) == host && _inFlight.Remove(segment.Key) && host < Returning)
+                if (_inFlight.GetValueOrDefault(batch.Key, -1) == host && _inFlight.Remove(batch.Key) && host < Returning)
                     Submit(host);
             }
         }

@@ -11,7 +11,7 @@ internal sealed class BusyCluster
         [[1, 37, 50, 86, 101], [37, 1, 80, 55, 73], [50, 80, 1, 126, 142], [86, 55, 126, 1, 52], [101, 73, 142, 52, 1]];
 
     private readonly Random _random = new(1);
-    private readonly Dictionary<SegmentKey, Action> _onResult = [];
+    private readonly Dictionary<BatchKey, Action> _onResult = [];
     private readonly Dictionary<View, Block> _proposed = [];
     private readonly double _baseline;
     private long _results;
@@ -34,8 +34,8 @@ internal sealed class BusyCluster
         };
         Cluster.Executed += (_, block, _) =>
         {
-            foreach (var segment in block.Segments)
-                _onResult.GetValueOrDefault(segment.Key)?.Invoke();
+            foreach (var batch in block.Batches)
+                _onResult.GetValueOrDefault(batch.Key)?.Invoke();
         };
         Cluster.Start();
         for (var client = 1; client <= 4; client++)
@@ -72,11 +72,11 @@ internal sealed class BusyCluster
         var (results, height) = (_results, Cluster.Replicas[0].Committed.Count);
         Cluster.Run(TimeSpan.FromSeconds(seconds));
         var blocks = Cluster.Replicas[0].Committed.Skip(height).ToList();
-        var turns = Committee.Members.Select(member => blocks.Average(block => block.Proposer == member ? Committee.Size : 0)).ToList();
+        var turns = Committee.Validators.Select(member => blocks.Average(block => block.Proposer == member ? Committee.Size : 0)).ToList();
         return ((_results - results) / _baseline / seconds, turns.Take(Committee.Quorum).Min(), turns[^1]);
     }
 
-    public CommandSegment Batch(IClientSigner client, long first, int count) => CommandSegment.Create(
+    public CommandBatch Batch(IClientSigner client, long first, int count) => CommandBatch.Create(
         Committee.Chain, client, first, new Height(1_000_000), [.. Enumerable.Repeat<ReadOnlyMemory<byte>>(KeyValueCommand.Noop([]), count)]);
 
     private void Submit(IClientSigner client, long first, int count)

@@ -82,7 +82,7 @@ public sealed class ClockDifferenceTests
     {
         for (var i = first; i < first + 30; i++)
         {
-            cluster.Submit(new ReplicaId(i % 4), CommandSegment.Create(
+            cluster.Submit(new ReplicaId(i % 4), CommandBatch.Create(
                 cluster.Keys.Committee.Chain, client, i, new Height(long.MaxValue), [KeyValueCommand.Increment("n"u8, 1)]));
             cluster.Run(TimeSpan.FromMilliseconds(300));
         }

@@ -46,8 +46,8 @@ internal sealed class DrivenReplica
 
     public void Receive(int from, DisseminationMessage message) => Handle(new ReplicaEvent.DisseminationReceived(new ReplicaId(from), message));
 
-    public void Submit(CommandSegment batch, bool isRetry = false) =>
-        Handle(new ReplicaEvent.CommandsArrived([batch], PassedOn: false) { IsRetry = isRetry });
+    public void Submit(CommandBatch batch, bool isRetry = false) =>
+        Handle(new ReplicaEvent.CommandsArrived([batch], IsForwarded: false) { IsRetry = isRetry });
 
     /// <summary>Lets a quarter of a view timeout pass for each tick of the forwarding timer.</summary>
     public void Tick(int ticks)
@@ -55,7 +55,7 @@ internal sealed class DrivenReplica
         for (var i = 0; i < ticks; i++)
         {
             Now += Driver.Replica.Options.Pacemaker.BaseTimeout / 4;
-            Handle(new ReplicaEvent.TimerFired(new TimerKey(TimerKind.PassOn, Epoch.Genesis, View.Genesis)));
+            Handle(new ReplicaEvent.TimerFired(new TimerKey(TimerKind.Forward, Epoch.Genesis, View.Genesis)));
         }
     }
 
@@ -63,7 +63,7 @@ internal sealed class DrivenReplica
     public ImmutableArray<Effect> Emit(params ImmutableArray<Effect> effects)
     {
         Driver.Intercept = (_, _) => effects;
-        var routed = Handle(new ReplicaEvent.CommandsArrived([], PassedOn: true));
+        var routed = Handle(new ReplicaEvent.CommandsArrived([], IsForwarded: true));
         Driver.Intercept = (_, own) => own;
         return routed;
     }
@@ -72,5 +72,5 @@ internal sealed class DrivenReplica
         where T : DisseminationMessage =>
         [.. Effects.OfType<Effect.Disseminate>().Where(sent => sent.To.Index == peer).Select(sent => sent.Message).OfType<T>()];
 
-    public List<Effect.PassOn> ForwardsTo(int peer) => [.. Effects.OfType<Effect.PassOn>().Where(sent => sent.To.Index == peer)];
+    public List<Effect.Forward> ForwardsTo(int peer) => [.. Effects.OfType<Effect.Forward>().Where(sent => sent.To.Index == peer)];
 }

@@ -146,7 +146,7 @@ public sealed class EpochTests
         var change = ModelEpochs.Create(cluster.Latest.Committee, Members(0, 1, 2, 3), DefaultProtocol);
         cluster.Submit(new ReplicaId(0), change);
         cluster.Run(5 * Second);
-        cluster.Replicas[1].Advance(new ReplicaEvent.CommandsArrived([change], PassedOn: false));
+        cluster.Replicas[1].Advance(new ReplicaEvent.CommandsArrived([change], IsForwarded: false));
         cluster.Run(5 * Second);
 
         Assert.Equal(new Epoch(1), cluster.Latest.Committee.Epoch);
@@ -181,7 +181,7 @@ public sealed class EpochTests
     private static void Submit(SimulatedCluster cluster, string protocol, params int[] members)
     {
         var change = ModelEpochs.Create(cluster.Latest.Committee, Members(members), protocol);
-        cluster.Submit(cluster.Latest.Committee.Members.First(member => cluster.Replicas[member.Index].IsUp), change);
+        cluster.Submit(cluster.Latest.Committee.Validators.First(member => cluster.Replicas[member.Index].IsUp), change);
     }
 
     /// <summary>Changes the epoch, and waits until all of its members that are up have started it.</summary>
@@ -198,9 +198,9 @@ public sealed class EpochTests
     {
         for (var i = 0; i < commands; i++)
         {
-            var segment = SignedCommands(client: 1, first: ++_sequence);
+            var batch = SignedCommands(client: 1, first: ++_sequence);
             foreach (var replica in cluster.Replicas.Where(replica => replica is { IsUp: true, IsValidator: true }).ToList())
-                cluster.Submit(replica.Id, segment);
+                cluster.Submit(replica.Id, batch);
         }
 
         Assert.True(

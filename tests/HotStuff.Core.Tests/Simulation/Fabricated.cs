@@ -24,8 +24,8 @@ internal sealed class Fabricated
     /// <summary>The safety record of a replica that has signed nothing.</summary>
     public SafetyRecord Record { get; }
 
-    public Block Child(Block parent, long view, params CommandSegment[] segments) => DefaultBlock(
-        Chain, Epoch.Genesis, new View(view), parent.Height.Next, new ReplicaId((int)(view % 4)), Certificate(parent).Value, segments);
+    public Block Child(Block parent, long view, params CommandBatch[] batches) => DefaultBlock(
+        Chain, Epoch.Genesis, new View(view), parent.Height.Next, new ReplicaId((int)(view % 4)), Certificate(parent).Value, batches);
 
     public Verified<QuorumCertificate> Certificate(Block block, Phase phase = Phase.Generic)
     {

@@ -58,7 +58,7 @@ public sealed class FailingChangeTests
         while (_cluster.Now < 220 * Second)
         {
             Submit(copies[_sequence % 2]);
-            _cluster.Replicas[1].Advance(new ReplicaEvent.CommandsArrived([copies[_sequence % 2]], PassedOn: true) { ForwardedBy = new(3) });
+            _cluster.Replicas[1].Advance(new ReplicaEvent.CommandsArrived([copies[_sequence % 2]], IsForwarded: true) { ForwardedBy = new(3) });
             Order(15 * Second);
             _cluster.Run(2 * Second);
         }
@@ -121,7 +121,7 @@ public sealed class FailingChangeTests
     {
         Proposal proposal => EpochChange.In(proposal.Block) is not null,
         ForwardedProposal forwarded => HasChange(forwarded.Proposal),
-        Effect.PassOn forwarded => forwarded.Segments.Any(EpochChange.IsChange),
+        Effect.Forward forwarded => forwarded.Batches.Any(EpochChange.IsChange),
         _ => false,
     };
 
@@ -139,10 +139,10 @@ public sealed class FailingChangeTests
             replica.Replica.SummarizeDrafts(change => new(change.BodyDigest, NeedsProgram: true));
     }
 
-    private CommandSegment Change(string protocol = "chained") =>
-        ModelEpochs.Create(_cluster.Keys.Committee, [.. _cluster.Keys.Committee.Members], protocol);
+    private CommandBatch Change(string protocol = "chained") =>
+        ModelEpochs.Create(_cluster.Keys.Committee, [.. _cluster.Keys.Committee.Validators], protocol);
 
-    private void Submit(CommandSegment change) => _cluster.Submit(new ReplicaId(0), change);
+    private void Submit(CommandBatch change) => _cluster.Submit(new ReplicaId(0), change);
 
     private void AssertBegins() => Assert.True(_cluster.RunUntil(() => _cluster.Latest.Committee.Epoch > Epoch.Genesis, 300 * Second));
 

@@ -49,13 +49,13 @@ public class FaultyLeaderTests
     [Theory]
     [Trait("Run", "long")]
     [MemberData(nameof(Protocols))]
-    public void A_leader_that_withholds_certificates_is_suspended_and_barely_delays_a_single_client(string protocol) =>
+    public void A_leader_that_withholds_certificates_is_excluded_and_barely_delays_a_single_client(string protocol) =>
         AssertCostLittle(protocol, 4);
 
     [Theory]
     [Trait("Run", "long")]
     [MemberData(nameof(Protocols))]
-    public void Two_among_seven_that_withhold_certificates_are_suspended_and_barely_delay_a_single_client(string protocol) =>
+    public void Two_among_seven_that_withhold_certificates_are_excluded_and_barely_delay_a_single_client(string protocol) =>
         AssertCostLittle(protocol, 7);
 
     private static void AssertCostLittle(string protocol, int size)
@@ -67,15 +67,15 @@ public class FaultyLeaderTests
 
             Assert.InRange(client.Answered, undisturbed.Answered * 3 / 4, undisturbed.Answered);
             Assert.InRange(client.LongestWait, TimeSpan.Zero, 2 * Second);
-            Assert.InRange(ShareOfSuspended(blocks, IsByzantine), 0.8, 1);
-            Assert.InRange(ShareOfSuspended(blocks, replica => !IsByzantine(replica)), 0, 0.1);
+            Assert.InRange(ShareOfExcluded(blocks, IsByzantine), 0.8, 1);
+            Assert.InRange(ShareOfExcluded(blocks, replica => !IsByzantine(replica)), 0, 0.1);
         }
     }
 
     private static bool IsByzantine(ReplicaId replica) => replica.Index % 3 == 2;
 
-    private static double ShareOfSuspended(IReadOnlyList<Block> blocks, Func<ReplicaId, bool> which) =>
-        blocks.Average(block => block.Suspensions.Any(suspension => suspension.Until >= block.View && which(suspension.Replica)) ? 1.0 : 0);
+    private static double ShareOfExcluded(IReadOnlyList<Block> blocks, Func<ReplicaId, bool> which) =>
+        blocks.Average(block => block.Exclusions.Any(exclusion => exclusion.Until >= block.View && which(exclusion.Replica)) ? 1.0 : 0);
 
     private static (LoneClient Client, IReadOnlyList<Block> Blocks) Run(string protocol, int size, string? behaviour)
     {

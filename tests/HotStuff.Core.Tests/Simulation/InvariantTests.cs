@@ -79,7 +79,7 @@ public class InvariantTests
         // The disk says that the replica is locked on view 3; its memory says that it never was.
         Writes(_made.Record with { Lock = _made.Certificate(_made.Child(_made.Genesis, 3)).Value });
 
-        Broken("LockMonotone", () => Happens(new ReplicaEvent.PeerProven(Peer)));
+        Broken("LockMonotone", () => Happens(new ReplicaEvent.PeerAuthenticated(Peer)));
     }
 
     [Fact]
@@ -202,7 +202,7 @@ public class InvariantTests
         Happens(Formed(block), Entered(2));
 
         Broken("EnterOnlyWithCertificate", () => Happens(Formed(block), Entered(3)));
-        Broken("EnterOnlyWithCertificate", () => Happens(new ReplicaEvent.PeerProven(Peer), Entered(2)));
+        Broken("EnterOnlyWithCertificate", () => Happens(new ReplicaEvent.PeerAuthenticated(Peer), Entered(2)));
         Broken("EnterOnlyWithCertificate", () => Happens(Formed(block), new Effect.EnteredView(new View(2), Peer, EntryReason.TimeoutCertificate)));
     }
 
@@ -246,9 +246,9 @@ public class InvariantTests
     private void Commits(Block block) => _cluster.Doing(Replica, new Effect.Commit([block]));
 
     /// <summary>A block with all the certificates that commit it.</summary>
-    private Block Committable(Block parent, long view, params CommandSegment[] segments)
+    private Block Committable(Block parent, long view, params CommandBatch[] batches)
     {
-        var block = _made.Child(parent, view, segments);
+        var block = _made.Child(parent, view, batches);
         var tip = block;
         for (var i = 0; i < 3; i++)
         {

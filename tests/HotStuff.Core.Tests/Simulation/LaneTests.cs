@@ -31,9 +31,9 @@ public class LaneTests
     public void Batches_that_wait_when_an_epoch_ends_are_not_sent_again()
     {
         var cluster = Run(DefaultProtocol, started => started.Schedule(Second + TimeSpan.FromMilliseconds(10), () => started.Submit(
-            new ReplicaId(0), ModelEpochs.Create(started.Latest.Committee, [.. started.Latest.Committee.Members], DefaultProtocol))));
+            new ReplicaId(0), ModelEpochs.Create(started.Latest.Committee, [.. started.Latest.Committee.Validators], DefaultProtocol))));
 
-        var spread = _sent.Where(sent => sent.Message is LaneBatch).Select(sent => (sent.To, ((LaneBatch)sent.Message).Segment.Key));
+        var spread = _sent.Where(sent => sent.Message is LaneBatch).Select(sent => (sent.To, ((LaneBatch)sent.Message).Batch.Key));
         Assert.Equal(new Epoch(1), cluster.Latest.Committee.Epoch);
         Assert.Equal(spread.Distinct(), spread);
         Assert.DoesNotContain(_sent, sent => sent.Message is Complaint or PartsRequest);
@@ -110,7 +110,7 @@ public class LaneTests
     {
         var cluster = Run("chained", started => started.Deliver = sent => sent.Message is not Vote || started.Now > 11 * Second);
 
-        var repeated = _sent.Where(sent => sent is { Message: Effect.PassOn, FromNode: 0, ToNode: 2 });
+        var repeated = _sent.Where(sent => sent is { Message: Effect.Forward, FromNode: 0, ToNode: 2 });
         var timeouts = 10 * Second / cluster.Options.Pacemaker.BaseTimeout;
         Assert.InRange(repeated.Sum(sent => BatchesIn(sent.Message).Count()), 1, Batches + timeouts);
     }
@@ -133,9 +133,9 @@ public class LaneTests
     {
         var cluster = Run(DefaultProtocol, started => started.Deliver = sent =>
         {
-            if (sent is not { Message: LaneBatch { Segment.Count: InBatch } batch, FromNode: 0, ToNode: 2 })
+            if (sent is not { Message: LaneBatch { Batch.Count: InBatch } batch, FromNode: 0, ToNode: 2 })
                 return true;
-            started.Send(sent.From, sent.To, batch with { Segment = SignedCommands(client: 1000 + (int)(batch.Number % 1000), first: 1) });
+            started.Send(sent.From, sent.To, batch with { Batch = SignedCommands(client: 1000 + (int)(batch.Number % 1000), first: 1) });
             return false;
         });
 
@@ -208,13 +208,13 @@ public class LaneTests
     private static void AssertHolds(string protocol, int first, int last) =>
         Assert.Empty(new SeedRange(DefaultWorld with { Protocol = protocol, Lanes = true }, first, last).Run().Violations);
 
-    private static IEnumerable<CommandSegment> BatchesIn(object message) => message switch
+    private static IEnumerable<CommandBatch> BatchesIn(object message) => message switch
     {
-        LaneBatch batch => [batch.Segment],
+        LaneBatch batch => [batch.Batch],
         CompactProposal proposal => proposal.Whole,
-        Parts parts => parts.Segments,
-        Proposal proposal => proposal.Block.Segments,
-        Effect.PassOn passOn => passOn.Segments,
+        Parts parts => parts.Batches,
+        Proposal proposal => proposal.Block.Batches,
+        Effect.Forward forward => forward.Batches,
         _ => [],
     };
 
@@ -234,7 +234,7 @@ public class LaneTests
         }
 
         cluster.Run(60 * Second);
-        Assert.All(cluster.Replicas, replica => Assert.Equal(Batches, replica.CommittedSegments().Count(batch => batch.Count == InBatch)));
+        Assert.All(cluster.Replicas, replica => Assert.Equal(Batches, replica.CommittedBatches().Count(batch => batch.Count == InBatch)));
         return cluster;
     }
 }

@@ -51,7 +51,7 @@ public class NarrowLinkTests
         _replica.Submit(SignedCommands(client: 1, first: 1));
         _replica.Tick(2);
 
-        Assert.Equal([null, false, false, false], _replica.Effects.OfType<Effect.PassOn>().Select(sent => sent.IsObsolete?.Invoke()));
+        Assert.Equal([null, false, false, false], _replica.Effects.OfType<Effect.Forward>().Select(sent => sent.IsObsolete?.Invoke()));
     }
 
     [Fact]
@@ -113,7 +113,7 @@ public class NarrowLinkTests
         var next = Large(client: 9);
         _replica.Submit(next);
 
-        Assert.Equal(staysInLane, _replica.SentTo<LaneBatch>(3)[^1].Segment == next);
+        Assert.Equal(staysInLane, _replica.SentTo<LaneBatch>(3)[^1].Batch == next);
     }
 
     [Fact]
@@ -177,14 +177,14 @@ public class NarrowLinkTests
         Assert.Empty(_replica.ForwardsTo(3));
 
         _replica.Tick(112);
-        Assert.InRange(_replica.ForwardsTo(3).Sum(sent => sent.Segments.Length), 1, 4);
+        Assert.InRange(_replica.ForwardsTo(3).Sum(sent => sent.Batches.Length), 1, 4);
     }
 
     [Fact]
     public void A_queued_batch_is_not_sent_if_another_lane_has_brought_it()
     {
         _blocked = [0, 1, 3];
-        CommandSegment[] batches = [Large(client: 1), Large(client: 2), Large(client: 3)];
+        CommandBatch[] batches = [Large(client: 1), Large(client: 2), Large(client: 3)];
         foreach (var batch in batches)
             _replica.Submit(batch);
 
@@ -192,7 +192,7 @@ public class NarrowLinkTests
         _blocked = [];
         _replica.Tick(4);
 
-        Assert.Equal([batches[0], batches[2]], _replica.SentTo<LaneBatch>(3).Select(sent => sent.Segment));
+        Assert.Equal([batches[0], batches[2]], _replica.SentTo<LaneBatch>(3).Select(sent => sent.Batch));
     }
 
     [Theory]
@@ -210,8 +210,8 @@ public class NarrowLinkTests
         Assert.Equal(milliseconds, timer.After.TotalMilliseconds);
     }
 
-    private static CommandSegment Large(int client) => SignedCommands(client, first: 1, count: 4_000);
+    private static CommandBatch Large(int client) => SignedCommands(client, first: 1, count: 4_000);
 
-    private static CommandSegment ThirdOfTimed(int client) =>
+    private static CommandBatch ThirdOfTimed(int client) =>
         SignedCommands(client, first: 1, count: (int)(4_000 * 0.36 * ProvenSpeed.TimedBytes / Large(client).Encoded.Length));
 }

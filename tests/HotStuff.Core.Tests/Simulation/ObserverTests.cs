@@ -51,7 +51,7 @@ public sealed class ObserverTests
             var cluster = new SimulatedCluster(1, DefaultOptions, protocol: "hotstuff2");
             cluster.Observe += (_, happened, effects) => locks[epoch] += observer.See(happened, effects).Count(one => one.Kind == OccurrenceKind.Locked);
             cluster.Start();
-            cluster.Replicas[0].Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: true));
+            cluster.Replicas[0].Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], IsForwarded: true));
             cluster.RunUntil(() => cluster.Replicas[0].State.CommandsExecuted > 0, TimeSpan.FromSeconds(10));
         }
 
@@ -69,7 +69,7 @@ public sealed class ObserverTests
         if (crashed is { } leader)
             cluster.Replicas[leader].Crash();
         foreach (var replica in cluster.Replicas)
-            replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: true));
+            replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], IsForwarded: true));
         cluster.RunUntil(() => cluster.Replicas.All(replica => replica.Node == crashed || replica.State.CommandsExecuted > 0), TimeSpan.FromSeconds(10));
         return seen;
     }

@@ -48,8 +48,8 @@ public sealed class OneRoundTroubleTests
         while (cluster.Now < end)
         {
             var command = KeyValueCommand.Increment("n"u8, 1);
-            var segment = CommandSegment.Create(chain, client, executed + 1, new Height(long.MaxValue), [command]);
-            cluster.Submit(new ReplicaId(0), segment);
+            var batch = CommandBatch.Create(chain, client, executed + 1, new Height(long.MaxValue), [command]);
+            cluster.Submit(new ReplicaId(0), batch);
             if (cluster.RunUntil(() => cluster.Replicas[0].State.CommandsExecuted > executed, end - cluster.Now))
                 executed++;
         }
@@ -73,7 +73,7 @@ public sealed class OneRoundTroubleTests
                     Acts++;
                     var latest = cluster.Replicas.Take(3).Max(replica => replica.TimeOfDay) + cluster.Options.ClockTolerance - Ms(20);
                     var block = DefaultBlock(
-                        me.Committee.Chain, own.Epoch, own.View, own.Height, own.Proposer, own.Justify, own.Segments, own.Suspensions,
+                        me.Committee.Chain, own.Epoch, own.View, own.Height, own.Proposer, own.Justify, own.Batches, own.Exclusions,
                         time: latest < least ? least : latest);
                     yield return new Effect.Broadcast(me.Propose(block, proposal.EntryCertificate));
                 }

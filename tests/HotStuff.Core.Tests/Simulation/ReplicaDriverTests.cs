@@ -73,10 +73,10 @@ public class ReplicaDriverTests
 
         replica.Tick(3);
         replica.Receive(0, new LaneBatch(1, brought));
-        Assert.DoesNotContain(replica.Effects, effect => effect is Effect.PassOn or Effect.Disseminate);
+        Assert.DoesNotContain(replica.Effects, effect => effect is Effect.Forward or Effect.Disseminate);
 
         replica.Tick(1);
-        Assert.Equal([lost], replica.SentTo<LaneBatch>(1).Select(batch => batch.Segment));
+        Assert.Equal([lost], replica.SentTo<LaneBatch>(1).Select(batch => batch.Batch));
     }
 
     [Fact]
@@ -108,7 +108,7 @@ public class ReplicaDriverTests
         lanes.Clear(sender.Lane);
         sender.Send();
 
-        Assert.Equal([ClientOf(1), ClientOf(2)], sender.Lane.Entries.Values.Select(entry => entry.Segment.Client));
+        Assert.Equal([ClientOf(1), ClientOf(2)], sender.Lane.Entries.Values.Select(entry => entry.Batch.Client));
     }
 
     [Fact]
@@ -150,7 +150,7 @@ public class ReplicaDriverTests
         lanes.Receive(new ReplicaId(0), new LaneBatch(1, waiting));
         lanes.Receive(new ReplicaId(0), new LaneBatch(2, committed));
 
-        Assert.Equal([waiting], lanes.OfPeers().SelectMany(arrived => arrived.Segments));
+        Assert.Equal([waiting], lanes.OfPeers().SelectMany(arrived => arrived.Batches));
         Assert.Equal(2, lanes.Watermarks.BeforeVote(new ReplicaId(1))!.Numbers[0]);
     }
 
@@ -176,7 +176,7 @@ public class ReplicaDriverTests
     public void Many_batches_that_no_lane_has_any_more_are_forwarded_slowly_to_peers_that_know_lanes(int peer, int first, int second)
     {
         var router = LanesOf(new Mempool(100, 100_000), out _, (PeerLanes)peer).Router;
-        CommandSegment[] batches = [.. Enumerable.Range(1, 40).Select(client => SignedCommands(client, first: 1))];
+        CommandBatch[] batches = [.. Enumerable.Range(1, 40).Select(client => SignedCommands(client, first: 1))];
 
         Assert.Equal(first, router.StillNeeded(new ReplicaId(1), [.. batches]).Length);
         Assert.Equal(second, router.StillNeeded(new ReplicaId(1), [.. batches]).Length);
@@ -192,7 +192,7 @@ public class ReplicaDriverTests
             replica.Submit(SignedCommands(client, first: 1, count: 50));
         replica.Tick(19);
 
-        Assert.Equal(5 * 4, replica.ForwardsTo(1).Sum(forward => forward.Segments.Length));
+        Assert.Equal(5 * 4, replica.ForwardsTo(1).Sum(forward => forward.Batches.Length));
     }
 
     [Theory]
@@ -202,7 +202,7 @@ public class ReplicaDriverTests
     {
         var replica = new DrivenReplica();
 
-        replica.Handle(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], PassedOn: true) { ForwardedBy = new ReplicaId(peer) });
+        replica.Handle(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1, first: 1)], IsForwarded: true) { ForwardedBy = new ReplicaId(peer) });
 
         Assert.Equal(isKept, replica.Driver.Replica.Status.OldestPending is not null);
     }
@@ -226,7 +226,7 @@ public class ReplicaDriverTests
         Assert.Equal(waits ? true : null, sent.IsObsolete?.Invoke());
     }
 
-    private static Block BlockOf(long view, params CommandSegment[] batches) => DefaultBlock(
+    private static Block BlockOf(long view, params CommandBatch[] batches) => DefaultBlock(
         Chain, Epoch.Genesis, new View(view), new Height(view), new ReplicaId(1), Block.GenesisCertificate(Chain), [.. batches], []);
 
     private static Disseminator LanesOf(Mempool mempool, out LaneContext context, PeerLanes toLeader = PeerLanes.Reads)

@@ -24,9 +24,9 @@ public class ReputationInTroubleTests
         Commit(200);
         var late = seen.Status.Timeouts - early;
 
-        Assert.All(seen.Committed, block => Assert.InRange(block.Suspensions.Length, 0, 2));
-        Assert.Contains(seen.Committed, block => block.Suspensions.Select(suspension => suspension.Replica.Index).SequenceEqual([2, 5]));
-        Assert.All(seen.Committed.TakeLast(100), block => Assert.All(block.Suspensions, suspension => Assert.Contains(suspension.Replica.Index, new[] { 2, 5 })));
+        Assert.All(seen.Committed, block => Assert.InRange(block.Exclusions.Length, 0, 2));
+        Assert.Contains(seen.Committed, block => block.Exclusions.Select(exclusion => exclusion.Replica.Index).SequenceEqual([2, 5]));
+        Assert.All(seen.Committed.TakeLast(100), block => Assert.All(block.Exclusions, exclusion => Assert.Contains(exclusion.Replica.Index, new[] { 2, 5 })));
         Assert.True(late < early, $"{early} views timed out at first, then {late}");
 
         void Commit(int commands)

@@ -60,7 +60,7 @@ public class RewrittenCommandTests
         var cluster = new SimulatedCluster(4, DefaultOptions with { Limits = Formats.Unsigned.Limits });
         cluster.Replicas[1].Behaviour = Behaviours.Create("rewrite-commands", 7);
         cluster.Start();
-        cluster.Submit(new ReplicaId(0), CommandSegment.Create(new ClientId(42), 1, [KeyValueCommand.Put("count"u8, "5"u8)]));
+        cluster.Submit(new ReplicaId(0), CommandBatch.Create(new ClientId(42), 1, [KeyValueCommand.Put("count"u8, "5"u8)]));
         cluster.Run(TimeSpan.FromSeconds(5));
 
         Assert.NotEqual("5", Value(cluster.Replicas[0], "count"));
@@ -81,7 +81,7 @@ public class RewrittenCommandTests
 
         private long _sequence;
 
-        public CommandSegment Put(string key, string value) => CommandSegment.Create(
+        public CommandBatch Put(string key, string value) => CommandBatch.Create(
             cluster.Keys.Committee.Chain,
             _signer,
             ++_sequence,

@@ -245,7 +245,7 @@ public sealed class SalvageTests
         cluster.Watch += envelope =>
             entry = envelope.Message is NextView { TimeoutCertificate: { } formed } && formed.View.Next == view ? formed : entry;
         cluster.Deliver = envelope => envelope.Message is not Proposal;
-        cluster.Submit(new ReplicaId(1), ModelEpochs.Create(committee, [.. committee.Members], "fast", new Salvage(view, named)));
+        cluster.Submit(new ReplicaId(1), ModelEpochs.Create(committee, [.. committee.Validators], "fast", new Salvage(view, named)));
         Assert.True(cluster.RunUntil(() => entry is not null && all[1].Status.View == view, Second));
         var other = DefaultBlock(
             committee.Chain, Epoch.Genesis, view, parent.Height.Next, traitor, named,
@@ -307,7 +307,7 @@ public sealed class SalvageTests
             cluster.Deliver = envelope => envelope.To.Index != old || envelope.Message is not (EndShare or EpochEnd);
             var committee = cluster.Latest.Committee;
             var salvage = new Salvage(Salvage.FirstView.Plus(100), from) { IsExact = true, Restores = new([Salvage.FirstView]) };
-            cluster.Submit(restored[0].Id, ModelEpochs.Create(committee, [.. committee.Members], protocol, salvage));
+            cluster.Submit(restored[0].Id, ModelEpochs.Create(committee, [.. committee.Validators], protocol, salvage));
 
             Assert.True(cluster.RunUntil(() => restored.TrueForAll(replica => replica.Replica.Epoch > Epoch.Genesis), 30 * Second));
             Assert.All(restored, replica => Assert.Equal(from.Block, replica.Committed.Single(block => EpochChange.In(block) is not null).Parent));
@@ -318,19 +318,19 @@ public sealed class SalvageTests
     private static void Remind(SimulatedCluster cluster)
     {
         foreach (var replica in cluster.Replicas)
-            replica.Advance(new ReplicaEvent.PeerProven(cluster.Replicas[(replica.Node + 1) % cluster.Replicas.Count].Id));
+            replica.Advance(new ReplicaEvent.PeerAuthenticated(cluster.Replicas[(replica.Node + 1) % cluster.Replicas.Count].Id));
         cluster.Run(Second);
     }
 
     /// <summary>Salvages the chain from the highest certified block of any replica, or of the given replica.</summary>
     private static void Decide(SimulatedCluster cluster, int? asked = null) => cluster.Submit(new ReplicaId(1), Decision(cluster, asked));
 
-    private static CommandSegment Decision(SimulatedCluster cluster, int? asked = null)
+    private static CommandBatch Decision(SimulatedCluster cluster, int? asked = null)
     {
         var from = cluster.Replicas.Where(replica => replica.IsUp && (asked is null || replica.Node == asked))
             .Select(replica => replica.Replica.HighestCertified).MaxBy(certificate => certificate?.Step)!;
         var committee = cluster.Latest.Committee;
         var salvage = new Salvage(Salvage.FirstView.Plus(cluster.Now.Ticks), from);
-        return ModelEpochs.Create(committee, [.. committee.Members], cluster.Latest.Rules.Name, salvage);
+        return ModelEpochs.Create(committee, [.. committee.Validators], cluster.Latest.Rules.Name, salvage);
     }
 }

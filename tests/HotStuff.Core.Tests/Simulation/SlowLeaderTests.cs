@@ -49,7 +49,7 @@ public class SlowLeaderTests(ITestOutputHelper output)
         busy.Run(isWide ? 300 : 10);
 
         Assert.Equal(before, busy.Cluster.Replicas[0].Status.Timeouts);
-        Assert.All(busy.Cluster.Replicas, replica => Assert.Empty(replica.Replica.SlowMembers));
+        Assert.All(busy.Cluster.Replicas, replica => Assert.Empty(replica.Replica.SlowValidators));
     }
 
     [Fact]
@@ -59,7 +59,7 @@ public class SlowLeaderTests(ITestOutputHelper output)
 
         busy.Run(2);
 
-        Assert.All(busy.Cluster.Replicas, replica => Assert.Equal(Last, Assert.Single(replica.Replica.SlowMembers)));
+        Assert.All(busy.Cluster.Replicas, replica => Assert.Equal(Last, Assert.Single(replica.Replica.SlowValidators)));
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public class SlowLeaderTests(ITestOutputHelper output)
 
         busy.Run(12);
 
-        Assert.Equal(Last, Assert.Single(busy.Cluster.Replicas[0].Replica.SlowMembers));
+        Assert.Equal(Last, Assert.Single(busy.Cluster.Replicas[0].Replica.SlowValidators));
     }
 
     [Fact]
@@ -82,7 +82,7 @@ public class SlowLeaderTests(ITestOutputHelper output)
 
         new ReplicaDriver(busy.Cluster.Replicas[0].Replica, default, default).JoinEpoch(next, default);
 
-        Assert.Equal(Last, Assert.Single(next.SlowMembers));
+        Assert.Equal(Last, Assert.Single(next.SlowValidators));
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public class SlowLeaderTests(ITestOutputHelper output)
         busy.Run(80);
 
         Assert.InRange(busy.Run(1).Last, 0.9, 1.1);
-        Assert.All(busy.Cluster.Replicas, replica => Assert.Empty(replica.Replica.SlowMembers));
+        Assert.All(busy.Cluster.Replicas, replica => Assert.Empty(replica.Replica.SlowValidators));
     }
 
     [Fact]
@@ -137,7 +137,7 @@ public class SlowLeaderTests(ITestOutputHelper output)
         cluster.Run(TimeSpan.FromMilliseconds(400));
         var before = others[0].Status;
 
-        others.ForEach(replica => replica.Advance(new ReplicaEvent.PeerProven(Last)));
+        others.ForEach(replica => replica.Advance(new ReplicaEvent.PeerAuthenticated(Last)));
         others.ForEach(replica => replica.Replica.Debts.OnEquivocation(new ReplicaId(2)));
         cluster.Run(TimeSpan.FromMilliseconds(300));
 
@@ -154,13 +154,13 @@ public class SlowLeaderTests(ITestOutputHelper output)
         for (var sequence = 1; sequence <= 150; sequence++)
         {
             cluster.Run(TimeSpan.FromMilliseconds(100));
-            foreach (var peer in cluster.Keys.Committee.Members.Where(peer => peer != victim))
-                cluster.Send(Last, peer, new Effect.PassOn(peer, [busy.Batch(client, sequence, 1)]));
-            cluster.Replicas[3].Advance(new ReplicaEvent.CommandsArrived([busy.Batch(client, sequence, 1)], PassedOn: true));
+            foreach (var peer in cluster.Keys.Committee.Validators.Where(peer => peer != victim))
+                cluster.Send(Last, peer, new Effect.Forward(peer, [busy.Batch(client, sequence, 1)]));
+            cluster.Replicas[3].Advance(new ReplicaEvent.CommandsArrived([busy.Batch(client, sequence, 1)], IsForwarded: true));
         }
 
         Assert.Equal(0, cluster.Replicas[0].Status.Timeouts);
-        Assert.Empty(cluster.Replicas[0].Replica.SlowMembers);
+        Assert.Empty(cluster.Replicas[0].Replica.SlowValidators);
     }
 
     [Fact]

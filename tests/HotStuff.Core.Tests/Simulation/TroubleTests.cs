@@ -175,7 +175,7 @@ public class TroubleTests
         var cluster = Started(4);
         // The gateway forwarded the command only to replica 3, and the client retries at replica 3. Replica 1, the leader, is silent.
         cluster.Replicas[1].Crash();
-        cluster.Send(new ReplicaId(1), new ReplicaId(3), new Effect.PassOn(new ReplicaId(3), [SignedCommands(client: 1, first: 1)]));
+        cluster.Send(new ReplicaId(1), new ReplicaId(3), new Effect.Forward(new ReplicaId(3), [SignedCommands(client: 1, first: 1)]));
         cluster.Run(10 * Second);
         Assert.False(cluster.Replicas[3].HasExecuted(1));
         cluster.Submit(new ReplicaId(3), SignedCommands(client: 1, first: 1));
@@ -184,7 +184,7 @@ public class TroubleTests
     }
 
     [Fact]
-    public void A_replica_that_wants_small_blocks_does_not_get_stuck_on_a_large_segment()
+    public void A_replica_that_wants_small_blocks_does_not_get_stuck_on_a_large_batch()
     {
         var cluster = Started(4, batchCommands: 2);
         cluster.Submit(new ReplicaId(0), SignedCommands(client: 1, first: 1, count: 50));
@@ -196,7 +196,7 @@ public class TroubleTests
     private static SimulatedCluster Started(int size, PacemakerSettings? pacemaker = null, int batchCommands = int.MaxValue)
     {
         var cluster = new SimulatedCluster(
-            size, DefaultOptions with { Pacemaker = pacemaker ?? new PacemakerSettings(), BatchCommands = batchCommands });
+            size, DefaultOptions with { Pacemaker = pacemaker ?? new PacemakerSettings(), ProposalMaxCommands = batchCommands });
         _ = new Invariants(cluster);
         cluster.Start();
         return cluster;

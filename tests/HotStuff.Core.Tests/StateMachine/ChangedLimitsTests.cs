@@ -15,7 +15,7 @@ public sealed class ChangedLimitsTests
         Gen.Int[1, 3],
         (window, sessions, kilobytes) => first with { ClientWindow = window, MaxSessions = sessions, MaxBlockBytes = kilobytes * 1024 });
 
-    // Some segments come too early or twice, and the epoch changes before some of them.
+    // Some batches come too early or twice, and the epoch changes before some of them.
     private static readonly Gen<(int Client, int First, int Count, byte Size, bool IsNext)[]> Steps =
         Gen.Select(Gen.Int[1, 5], Gen.Int[1, 40], Gen.Int[1, 8], Gen.Byte, Gen.Int[0, 7].Select(number => number == 0)).Array[1, 60];
 
@@ -32,7 +32,7 @@ public sealed class ChangedLimitsTests
         other.Snapshot(snapshot);
 
         late.Restore(snapshot.WrittenSpan, Make.Chain);
-        var block = BlockOf(next, 3, Make.Segment(1, 1, KeyValueCommand.Put("a"u8, "x"u8)));
+        var block = BlockOf(next, 3, Make.Batch(1, 1, KeyValueCommand.Put("a"u8, "x"u8)));
         late.Execute(block);
         other.Execute(block);
 
@@ -59,8 +59,8 @@ public sealed class ChangedLimitsTests
                         restored.Restore(Make.Snapshot(steady.Snapshot), Make.Chain);
                     var step = steps[i];
                     epoch = step.IsNext ? epoch.Next : epoch;
-                    var segment = formats.Segment(step.Client, step.First, step.Count, sequence => [step.Size, (byte)sequence]);
-                    var block = BlockOf(formats, epoch, i + 1, segment);
+                    var batch = formats.Batch(step.Client, step.First, step.Count, sequence => [step.Size, (byte)sequence]);
+                    var block = BlockOf(formats, epoch, i + 1, batch);
                     var results = steady.Execute(block);
                     if (i >= cut)
                         Assert.Equal(results.SelectMany(Make.Hex), restored.Execute(block).SelectMany(Make.Hex));
@@ -76,8 +76,8 @@ public sealed class ChangedLimitsTests
     public void The_longest_idle_sessions_are_evicted_at_the_first_block_of_the_epoch()
     {
         var state = StateWith(First with { MaxSessions = 2 });
-        state.Execute(Make.Segment(1, 1, 1), Make.Segment(2, 1, 1), Make.Segment(3, 1, 1));
-        state.Execute(Make.Segment(1, 2, 1));
+        state.Execute(Make.Batch(1, 1, 1), Make.Batch(2, 1, 1), Make.Batch(3, 1, 1));
+        state.Execute(Make.Batch(1, 2, 1));
         var before = state.Digest();
 
         state.Execute(BlockOf(new Epoch(1), 3));
@@ -90,7 +90,7 @@ public sealed class ChangedLimitsTests
     public void A_gap_that_is_wider_than_the_new_window_can_still_be_closed()
     {
         var state = StateWith(First with { ClientWindow = 4 });
-        state.Execute(Make.Segment(1, 20, 1));
+        state.Execute(Make.Batch(1, 20, 1));
         state.Execute(BlockOf(new Epoch(1), 2));
         var restored = StateWith(First with { ClientWindow = 4 });
         restored.Restore(Make.Snapshot(state.Snapshot), Make.Chain);
@@ -100,7 +100,7 @@ public sealed class ChangedLimitsTests
         Assert.Equal(CommandStatus.Executed, StatusOf(24));
 
         CommandStatus StatusOf(long sequence) =>
-            Make.Statuses(restored.Execute(BlockOf(new Epoch(1), restored.Height.Number + 1, Make.Segment(1, sequence, 1)))[0]).Single();
+            Make.Statuses(restored.Execute(BlockOf(new Epoch(1), restored.Height.Number + 1, Make.Batch(1, sequence, 1)))[0]).Single();
     }
 
     [Fact]
@@ -123,8 +123,8 @@ public sealed class ChangedLimitsTests
     private static ReplicatedState StateWith(ProtocolLimits second) =>
         new(new CountingMachine(), First) { LimitsIn = epoch => epoch == Epoch.Genesis ? First : second };
 
-    private static Block BlockOf(Epoch epoch, long height, params CommandSegment[] segments) => BlockOf(Formats.Default, epoch, height, segments);
+    private static Block BlockOf(Epoch epoch, long height, params CommandBatch[] batches) => BlockOf(Formats.Default, epoch, height, batches);
 
-    private static Block BlockOf(Formats formats, Epoch epoch, long height, params CommandSegment[] segments) => formats.CreateBlock(
-        Make.Chain, epoch, new View(height), new Height(height), new ReplicaId(0), Block.GenesisCertificate(Make.Chain), segments);
+    private static Block BlockOf(Formats formats, Epoch epoch, long height, params CommandBatch[] batches) => formats.CreateBlock(
+        Make.Chain, epoch, new View(height), new Height(height), new ReplicaId(0), Block.GenesisCertificate(Make.Chain), batches);
 }

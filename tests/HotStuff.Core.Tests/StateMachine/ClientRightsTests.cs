@@ -99,7 +99,7 @@ public class ClientRightsTests
         const string Ended = "the rights of alice ended on 2026-06-01 13:00 UTC";
         var clock = new ManualTime(Now);
         var state = StateUnder(Limits, clock);
-        state.Execute(At(Now, Make.Segment(1, 1, Use(Grant(ClientRights.Read, expiry: Now.AddHours(1))))));
+        state.Execute(At(Now, Make.Batch(1, 1, Use(Grant(ClientRights.Read, expiry: Now.AddHours(1))))));
         Assert.Null(state.Query(Make.Client(1), KeyValueCommand.Get("a"u8), new ArrayBufferWriter<byte>()));
         Assert.Null(state.WhyNotProve(Make.Client(1)));
 
@@ -146,12 +146,12 @@ public class ClientRightsTests
     [Fact]
     public void A_denied_command_does_not_run_later_when_it_comes_again()
     {
-        var segment = Make.Segment(1, 1, Put("a"));
-        Assert.Equal(CommandStatus.Denied, Make.List(_state.Execute(At(Now, segment))[0])[0].Status);
+        var batch = Make.Batch(1, 1, Put("a"));
+        Assert.Equal(CommandStatus.Denied, Make.List(_state.Execute(At(Now, batch))[0])[0].Status);
         _sequence = 1;
         Assert.Null(Denial(Use(Grant(ClientRights.Write))));
-        Assert.Equal(CommandStatus.Denied, Make.List(_state.Execute(At(Now, segment))[0])[0].Status);
-        Assert.Equal(CommandStatus.Denied, Make.List(_state.FindResults(segment)!)[0].Status);
+        Assert.Equal(CommandStatus.Denied, Make.List(_state.Execute(At(Now, batch))[0])[0].Status);
+        Assert.Equal(CommandStatus.Denied, Make.List(_state.FindResults(batch)!)[0].Status);
     }
 
     [Fact]
@@ -169,8 +169,8 @@ public class ClientRightsTests
         Assert.Equal(snapshot, Make.Snapshot(other.Snapshot));
         var block = At(
             Now,
-            Make.Segment(1, ++_sequence, Put("a")),
-            Make.Segment(2, ++_sequence, Use(Grant(ClientRights.Read, key: Key(77), name: "eve"), Key(77), 2)));
+            Make.Batch(1, ++_sequence, Put("a")),
+            Make.Batch(2, ++_sequence, Use(Grant(ClientRights.Read, key: Key(77), name: "eve"), Key(77), 2)));
         Assert.Equal(
             ["", "the rights of eve were revoked"],
             other.Execute(block).Select(results => Encoding.UTF8.GetString(Make.List(results)[0].Result.Span).Trim('\0')));
@@ -182,8 +182,8 @@ public class ClientRightsTests
     {
         var state = StateUnder(Limits with { TypedFormat = 1 });
         var use = Use(Grant(ClientRights.Write));
-        var segment = Make.Segment(1, 1, 300, _ => use);
-        var denied = Make.List(state.Execute(At(Now, segment))[0]).Where(result => result.Status == CommandStatus.Denied).ToList();
+        var batch = Make.Batch(1, 1, 300, _ => use);
+        var denied = Make.List(state.Execute(At(Now, batch))[0]).Where(result => result.Status == CommandStatus.Denied).ToList();
         Assert.Equal(44, denied.Count);
         Assert.Equal("too many clients begin to use grants at once: try again", Encoding.UTF8.GetString(denied[0].Result.Span));
     }
@@ -195,7 +195,7 @@ public class ClientRightsTests
     {
         var machine = new NamingMachine();
         var state = new ReplicatedState(machine, Limits with { TypedFormat = format }, Make.Chain, Verify);
-        state.Execute(At(Now, Make.Segment(1, 1, Use(Grant(ClientRights.Read)))));
+        state.Execute(At(Now, Make.Batch(1, 1, Use(Grant(ClientRights.Read)))));
 
         state.Query(Make.Client(1), [], new ArrayBufferWriter<byte>());
 
@@ -269,11 +269,11 @@ public class ClientRightsTests
     {
         var limits = Limits with { HistoryQuota = 1 << 20 };
         var (state, grant) = (StateUnder(limits), Grant(ClientRights.Administer));
-        var (first, denied, second) = (Make.Segment(1, 1, Use(grant)), Make.Segment(1, 2, Put("a")), Make.Segment(2, 1, Use(grant, session: 2)));
-        CommandSegment[] free =
+        var (first, denied, second) = (Make.Batch(1, 1, Use(grant)), Make.Batch(1, 2, Put("a")), Make.Batch(2, 1, Use(grant, session: 2)));
+        CommandBatch[] free =
         [
-            denied, Make.Segment(1, 1_000_000, Put("a")), Make.Segment(3, 1, Put("a")),
-            Make.Segment(1, 3, RightsCommand.Revoke(Alice)), Make.Segment(2, 2, Put("a")),
+            denied, Make.Batch(1, 1_000_000, Put("a")), Make.Batch(3, 1, Put("a")),
+            Make.Batch(1, 3, RightsCommand.Revoke(Alice)), Make.Batch(2, 2, Put("a")),
         ];
 
         state.Execute(At(Now, [first, denied, second, .. free]));
@@ -288,14 +288,14 @@ public class ClientRightsTests
         Assert.Equal(state.Digest(), restored.Digest());
     }
 
-    private RightsVerdict Check(params byte[][] commands) => _state.CheckRights(Make.Segment(1, _sequence + 1, commands))!;
+    private RightsVerdict Check(params byte[][] commands) => _state.CheckRights(Make.Batch(1, _sequence + 1, commands))!;
 
     private static ReplicatedState StateUnder(ProtocolLimits limits, TimeProvider? clock = null) =>
         new(new KeyValueStore(), limits, Make.Chain, Verify) { Clock = clock };
 
     private static byte[] Put(string key) => KeyValueCommand.Put(Encoding.UTF8.GetBytes(key), "1"u8);
 
-    private static byte[] Key(byte number) => [.. Enumerable.Repeat(number, SegmentProof.KeySize)];
+    private static byte[] Key(byte number) => [.. Enumerable.Repeat(number, BatchProof.KeySize)];
 
     private static Signature Sign(byte[] key, ReadOnlySpan<byte> statement)
     {
@@ -318,18 +318,18 @@ public class ClientRightsTests
 
     private string? Denial(byte[] command, DateTimeOffset? time = null, int session = 1)
     {
-        var result = Make.List(_state.Execute(At(time ?? Now, Make.Segment(session, ++_sequence, command)))[0])[0];
+        var result = Make.List(_state.Execute(At(time ?? Now, Make.Batch(session, ++_sequence, command)))[0])[0];
         return result.Status == CommandStatus.Denied ? Encoding.UTF8.GetString(result.Result.Span) : null;
     }
 
     private string? QueryDenial(byte[] query) => _state.Query(Make.Client(1), query, new ArrayBufferWriter<byte>());
 
-    private Block At(DateTimeOffset time, params CommandSegment[] segments)
+    private Block At(DateTimeOffset time, params CommandBatch[] batches)
     {
         var height = _state.Height.Number + 1;
         return Formats.Default.CreateBlock(
             Make.Chain, Epoch.Genesis, new View(height), new Height(height),
-            new ReplicaId(0), Block.GenesisCertificate(Make.Chain), segments, time: time);
+            new ReplicaId(0), Block.GenesisCertificate(Make.Chain), batches, time: time);
     }
 
     private sealed class NamingMachine : IStateMachine

@@ -15,13 +15,13 @@ public sealed class ClientTableTests
 
     // A client's number is its birth height, so that an eviction does not expire later clients.
     private List<CommandStatus> Run(int client, long first, int count) => Make.Statuses(_table.Execute(
-        _formats.CreateSegment(new ClientId((UInt128)client << 88), first, new ReadOnlyMemory<byte>[count]), _machine, new Height(1_000)));
+        _formats.CreateBatch(new ClientId((UInt128)client << 88), first, new ReadOnlyMemory<byte>[count]), _machine, new Height(1_000)));
 
     [Fact]
-    public void A_segment_that_comes_again_is_answered_with_the_very_same_results()
+    public void A_batch_that_comes_again_is_answered_with_the_very_same_results()
     {
-        var first = _table.Execute(Make.Segment(1, 1, 3), _machine);
-        var again = _table.Execute(Make.Segment(1, 1, 3), _machine);
+        var first = _table.Execute(Make.Batch(1, 1, 3), _machine);
+        var again = _table.Execute(Make.Batch(1, 1, 3), _machine);
         Assert.Same(first, again);
         Assert.Equal(3, _machine.Applied.Count);
         Assert.Equal(3, _table.Counters.CommandsExecuted);
@@ -29,14 +29,14 @@ public sealed class ClientTableTests
     }
 
     [Fact]
-    public void Overlapping_unsigned_segments_run_only_what_is_new_and_answer_the_rest_as_before()
+    public void Overlapping_unsigned_batches_run_only_what_is_new_and_answer_the_rest_as_before()
     {
         Use(Formats.Unsigned);
-        var before = Make.Hex(_table.Execute(_formats.Segment(1, 2, 1), _machine));
-        var all = Make.Hex(_table.Execute(_formats.Segment(1, 1, 3), _machine));
+        var before = Make.Hex(_table.Execute(_formats.Batch(1, 2, 1), _machine));
+        var all = Make.Hex(_table.Execute(_formats.Batch(1, 1, 3), _machine));
         Assert.Equal(["1 Executed 0000000000000001", before[0], "3 Executed 0000000000000002"], all);
-        Assert.Equal(all, Make.Hex(_table.Execute(_formats.Segment(1, 1, 3), _machine)));
-        Assert.Equal(all[1..], Make.Hex(_table.Execute(_formats.Segment(1, 2, 2), _machine)));
+        Assert.Equal(all, Make.Hex(_table.Execute(_formats.Batch(1, 1, 3), _machine)));
+        Assert.Equal(all[1..], Make.Hex(_table.Execute(_formats.Batch(1, 2, 2), _machine)));
         Assert.Equal(3, _machine.Applied.Count);
     }
 
@@ -54,7 +54,7 @@ public sealed class ClientTableTests
     }
 
     [Fact]
-    public void The_window_moves_on_while_a_long_segment_runs() => Assert.All(Run(1, 1, 20), status => Assert.Equal(Executed, status));
+    public void The_window_moves_on_while_a_long_batch_runs() => Assert.All(Run(1, 1, 20), status => Assert.Equal(Executed, status));
 
     [Theory]
     [InlineData(true)]
@@ -117,12 +117,12 @@ public sealed class ClientTableTests
         var table = new ClientTable(Formats.Default.Limits with { MaxBlockBytes = 1024, MaxCommandBytes = 64 });
         for (var client = 1; client <= 500; client++)
         {
-            table.Execute(Make.Segment(client, 1, 1, _ => [200]), _machine);
+            table.Execute(Make.Batch(client, 1, 1, _ => [200]), _machine);
             Assert.InRange(table.KeptBytes, 1, table.MaxKeptBytes);
         }
 
-        Assert.Equal([ResultForgotten], Make.Statuses(table.Execute(Make.Segment(1, 1, 1), _machine)));
-        Assert.Equal([Executed], Make.Statuses(table.Execute(Make.Segment(500, 1, 1), _machine)));
+        Assert.Equal([ResultForgotten], Make.Statuses(table.Execute(Make.Batch(1, 1, 1), _machine)));
+        Assert.Equal([Executed], Make.Statuses(table.Execute(Make.Batch(500, 1, 1), _machine)));
         Assert.Equal(500, _machine.Applied.Count);
     }
 
@@ -132,12 +132,12 @@ public sealed class ClientTableTests
         var table = new ClientTable(Formats.Default.Limits with { ClientWindow = 4 });
         var (atOnce, inPieces) = (new System.Buffers.ArrayBufferWriter<byte>(), new System.Buffers.ArrayBufferWriter<byte>());
         for (var first = 1; first <= 3; first++)
-            table.Execute(Make.Segment(1, first, 1), _machine);
+            table.Execute(Make.Batch(1, first, 1), _machine);
         table.Snapshot(atOnce);
 
         using var snapshot = table.BeginSnapshot();
         for (var first = 4; snapshot.WriteNext(inPieces, 1); first++)
-            table.Execute(Make.Segment(1, first, 1), _machine);
+            table.Execute(Make.Batch(1, first, 1), _machine);
 
         Assert.Equal(atOnce.WrittenSpan, inPieces.WrittenSpan);
     }
@@ -149,16 +149,16 @@ public sealed class ClientTableTests
     {
         var formats = Formats.Of(isSigned);
         var table = new ClientTable(formats.Limits with { MaxBlockBytes = 1024, MaxCommandBytes = 64 });
-        var segment = formats.Segment(1, 1, 10, sequence => [(byte)(sequence == 6 ? 0 : 250)]);
-        var results = table.Execute(segment, _machine);
+        var batch = formats.Batch(1, 1, 10, sequence => [(byte)(sequence == 6 ? 0 : 250)]);
+        var results = table.Execute(batch, _machine);
         Assert.Equal(10, _machine.Applied.Count);
         Assert.All(Make.List(results), result => Assert.Equal(CountingMachine.ResultOf(result.Sequence - 1, [(byte)(result.Sequence == 6 ? 0 : 250)]), result.Result.ToArray()));
 
-        var again = table.Execute(segment, _machine);
+        var again = table.Execute(batch, _machine);
         Assert.Equal([Executed, Executed, Executed, ResultForgotten, ResultForgotten, Executed], Make.Statuses(again)[..6]);
         Assert.InRange(again.Encoded.Length, 1, 1024 + (2 * 10));
         List<CommandStatus> part = isSigned ? [NumberTaken, NumberTaken, NumberTaken] : [ResultForgotten, ResultForgotten, Executed];
-        Assert.Equal(part, Make.Statuses(table.Execute(formats.Segment(1, 4, 3), _machine)));
+        Assert.Equal(part, Make.Statuses(table.Execute(formats.Batch(1, 4, 3), _machine)));
         Assert.Equal(10, _machine.Applied.Count);
     }
 
@@ -172,11 +172,11 @@ public sealed class ClientTableTests
         byte[][] commands = [.. Enumerable.Range(0, 256).Select(i => new[] { (byte)i })];
         string[] expected =
             [.. commands.Select((command, i) => $"{i + 1} Executed {Convert.ToHexString(CountingMachine.ResultOf(i, command))}")];
-        var results = table.Execute(formats.Segment(1, 1, commands), _machine);
+        var results = table.Execute(formats.Batch(1, 1, commands), _machine);
         Assert.Equal(expected, Make.Hex(results));
-        Assert.Equal(expected, Make.Hex(SegmentResults.TryRead(results.Client, 1, 256, results.Encoded)!));
+        Assert.Equal(expected, Make.Hex(BatchResults.TryRead(results.Client, 1, 256, results.Encoded)!));
         var part = isSigned ? Enumerable.Range(101, 101).Select(i => $"{i} NumberTaken ") : expected[100..201];
-        Assert.Equal(part, Make.Hex(table.Execute(formats.Segment(1, 101, 101), _machine)));
+        Assert.Equal(part, Make.Hex(table.Execute(formats.Batch(1, 101, 101), _machine)));
     }
 
     [Theory]
@@ -187,10 +187,10 @@ public sealed class ClientTableTests
         var formats = Formats.Of(isSigned);
         var table = new ClientTable(formats.Limits with { ClientWindow = 1000 });
         for (var sequence = 1000; sequence >= 1; sequence--)
-            table.Execute(formats.Segment(1, sequence, 1), _machine);
+            table.Execute(formats.Batch(1, sequence, 1), _machine);
         Assert.Equal(1000, _machine.Applied.Count);
 
-        var all = Make.Hex(table.Execute(formats.Segment(1, 1, 1000), _machine));
+        var all = Make.Hex(table.Execute(formats.Batch(1, 1, 1000), _machine));
         Assert.Equal(Enumerable.Range(1, 1000).Select(i => isSigned ? $"{i} NumberTaken " : $"{i} Executed {1000 - i:X16}"), all);
         Assert.Equal(1000, _machine.Applied.Count);
     }
@@ -200,12 +200,12 @@ public sealed class ClientTableTests
     {
         var table = new ClientTable(Formats.Default.Limits with { ClientWindow = 1000 });
         for (var sequence = 2; sequence <= 1000; sequence++)
-            table.Execute(Make.Segment(1, sequence, 1), _machine);
+            table.Execute(Make.Batch(1, sequence, 1), _machine);
         for (var sequence = 2; sequence <= 1000; sequence++)
-            table.Execute(Make.Segment(1, sequence, 1), _machine);
+            table.Execute(Make.Batch(1, sequence, 1), _machine);
         Assert.Equal(999, _machine.Applied.Count);
 
-        Assert.Equal([Executed], Make.Statuses(table.Execute(Make.Segment(1, 1, 1), _machine)));
-        Assert.Equal([Executed, OutsideWindow], Make.Statuses(table.Execute(Make.Segment(1, 2000, 2), _machine)));
+        Assert.Equal([Executed], Make.Statuses(table.Execute(Make.Batch(1, 1, 1), _machine)));
+        Assert.Equal([Executed, OutsideWindow], Make.Statuses(table.Execute(Make.Batch(1, 2000, 2), _machine)));
     }
 }

@@ -15,11 +15,11 @@ public sealed class CommandContextTests
         var state = new ReplicatedState(machine, formats.Limits);
         var time = new DateTimeOffset(2030, 1, 2, 3, 4, 5, 678, TimeSpan.Zero);
         var certificate = Block.GenesisCertificate(Make.Chain);
-        CommandSegment[] segments = [formats.Segment(1, 1, 2), formats.Segment(2, 1, 1)];
+        CommandBatch[] batches = [formats.Batch(1, 1, 2), formats.Batch(2, 1, 1)];
 
         state.Execute(formats.CreateBlock(
-            Make.Chain, Epoch.Genesis, new View(1), new Height(1), new ReplicaId(0), certificate, segments, time: time));
-        state.Execute(formats.Segment(1, 2, 2));
+            Make.Chain, Epoch.Genesis, new View(1), new Height(1), new ReplicaId(0), certificate, batches, time: time));
+        state.Execute(formats.Batch(1, 2, 2));
 
         DateTimeOffset? second = isSigned ? DateTimeOffset.UnixEpoch : null;
         Assert.Equal(
@@ -43,7 +43,7 @@ public sealed class CommandContextTests
     {
         var state = new ReplicatedState(new Deaf(), Formats.Default.Limits);
 
-        Assert.Contains("Apply", Assert.Throws<NotSupportedException>(() => state.Execute(Make.Segment(1, 1, 1))).Message);
+        Assert.Contains("Apply", Assert.Throws<NotSupportedException>(() => state.Execute(Make.Batch(1, 1, 1))).Message);
     }
 
     private static byte[] Random(CommandContext context, int length = 100)

@@ -9,21 +9,21 @@ public sealed class ExactlyOnceTests
     private const int Window = 12;
 
     // Ranges overlap, come out of order and too early; positions drift upwards so that windows move.
-    private static readonly Gen<(int Client, int Back, int Count, byte Size)[]> Segments =
+    private static readonly Gen<(int Client, int Back, int Count, byte Size)[]> Batches =
         Gen.Select(Gen.Int[1, 3], Gen.Int[-4, 16], Gen.Int[1, 8], Gen.Byte).Array[1, 60];
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public void The_table_matches_its_model_under_duplicates_reordering_and_overlap(bool isSigned) =>
-        Segments.Sample(
+        Batches.Sample(
             drawn =>
             {
                 var machine = new CountingMachine();
                 var table = new ClientTable(Formats.Of(isSigned).Limits with { ClientWindow = Window });
                 var model = new Model(isSigned);
-                foreach (var segment in Place(Formats.Of(isSigned), drawn))
-                    Assert.Equal(model.Execute(segment), Make.Hex(table.Execute(segment, machine)));
+                foreach (var batch in Place(Formats.Of(isSigned), drawn))
+                    Assert.Equal(model.Execute(batch), Make.Hex(table.Execute(batch, machine)));
 
                 Assert.Equal(model.Runs, machine.Applied.Count);
                 Assert.Equal(model.Runs, table.Counters.CommandsExecuted);
@@ -41,7 +41,7 @@ public sealed class ExactlyOnceTests
                 var low = 0L;
                 foreach (var offset in ahead)
                 {
-                    table.Execute(Make.Segment(1, low + offset, 1), machine);
+                    table.Execute(Make.Batch(1, low + offset, 1), machine);
                     done.Add(low + offset);
                     Assert.Equal(done.Count, machine.Applied.Count);
                     while (done.Contains(low + 1))
@@ -55,7 +55,7 @@ public sealed class ExactlyOnceTests
     [InlineData(false)]
     [Trait("Run", "long")]
     public void A_replica_restored_from_a_snapshot_continues_like_the_others(bool isSigned) =>
-        Gen.Select(Segments, Gen.Int[0, 60], Gen.Int[1, 3]).Sample(
+        Gen.Select(Batches, Gen.Int[0, 60], Gen.Int[1, 3]).Sample(
             (drawn, cut, sessions) =>
             {
                 // Small bounds, so that eviction and forgetting happen during the run.
@@ -63,13 +63,13 @@ public sealed class ExactlyOnceTests
                 var steady = new ReplicatedState(new CountingMachine(), limits);
                 var restored = new ReplicatedState(new CountingMachine(), limits);
                 var i = 0;
-                foreach (var segment in Place(Formats.Of(isSigned), drawn))
+                foreach (var batch in Place(Formats.Of(isSigned), drawn))
                 {
                     if (i++ == cut)
                         restored.Restore(Make.Snapshot(steady.Snapshot), Make.Chain);
-                    var results = steady.Execute(segment);
+                    var results = steady.Execute(batch);
                     if (i > cut)
-                        Assert.Equal(Make.Hex(results[0]), Make.Hex(restored.Execute(segment)[0]));
+                        Assert.Equal(Make.Hex(results[0]), Make.Hex(restored.Execute(batch)[0]));
                 }
 
                 if (i > cut)
@@ -84,11 +84,11 @@ public sealed class ExactlyOnceTests
     [InlineData(true)]
     [InlineData(false)]
     public void Replaying_a_chain_gives_the_same_results_and_the_same_digest(bool isSigned) =>
-        Segments.Sample(
+        Batches.Sample(
             drawn =>
             {
                 var limits = Formats.Of(isSigned).Limits with { ClientWindow = Window, MaxSessions = 2 };
-                Block[] chain = [.. Place(Formats.Of(isSigned), drawn).Chunk(3).Select((segments, i) => Formats.Of(isSigned).Block(i + 1, segments))];
+                Block[] chain = [.. Place(Formats.Of(isSigned), drawn).Chunk(3).Select((batches, i) => Formats.Of(isSigned).Block(i + 1, batches))];
                 var first = new ReplicatedState(new CountingMachine(), limits);
                 var second = new ReplicatedState(new CountingMachine(), limits);
                 foreach (var block in chain)
@@ -97,47 +97,47 @@ public sealed class ExactlyOnceTests
             },
             iter: TestDepth.Of(500));
 
-    private static IEnumerable<CommandSegment> Place(Formats formats, (int Client, int Back, int Count, byte Size)[] drawn)
+    private static IEnumerable<CommandBatch> Place(Formats formats, (int Client, int Back, int Count, byte Size)[] drawn)
     {
         var next = new long[4];
         foreach (var (client, back, count, size) in drawn)
         {
             var first = Math.Max(1, next[client] + 1 - back);
             next[client] = Math.Max(next[client], first + count - 1);
-            yield return formats.Segment(client, first, count, sequence => [(byte)(size + sequence), (byte)client]);
+            yield return formats.Batch(client, first, count, sequence => [(byte)(size + sequence), (byte)client]);
         }
     }
 
     private sealed class Model(bool isSigned)
     {
-        private readonly Dictionary<(ClientId, long), (byte[] Result, CommandSegment Batch)> _done = [];
+        private readonly Dictionary<(ClientId, long), (byte[] Result, CommandBatch Batch)> _done = [];
 
         public long Runs { get; private set; }
 
-        public List<string> Execute(CommandSegment segment)
+        public List<string> Execute(CommandBatch batch)
         {
             var answers = new List<string>();
-            var sequence = segment.FirstSequence;
-            var comparesBatches = isSigned && !RepeatsOneRun(segment);
-            foreach (var command in segment)
-                answers.Add($"{sequence} {One(segment, sequence++, command.Span, comparesBatches)}");
+            var sequence = batch.FirstSequence;
+            var comparesBatches = isSigned && !RepeatsOneRun(batch);
+            foreach (var command in batch)
+                answers.Add($"{sequence} {One(batch, sequence++, command.Span, comparesBatches)}");
             return answers;
         }
 
         // Whether exactly these numbers ran together. Their results name the commands that ran, so the client notices a difference.
-        private bool RepeatsOneRun(CommandSegment segment)
+        private bool RepeatsOneRun(CommandBatch batch)
         {
-            return BatchAt(0) is { } batch && segment.FirstSequence > HighestOf(segment.Client) - Window
-                && BatchAt(-1) != batch && BatchAt(segment.Count) != batch && Enumerable.Range(0, segment.Count).All(i => BatchAt(i) == batch);
+            return BatchAt(0) is { } first && batch.FirstSequence > HighestOf(batch.Client) - Window
+                && BatchAt(-1) != first && BatchAt(batch.Count) != first && Enumerable.Range(0, batch.Count).All(i => BatchAt(i) == first);
 
-            CommandSegment? BatchAt(int offset) => _done.GetValueOrDefault((segment.Client, segment.FirstSequence + offset)).Batch;
+            CommandBatch? BatchAt(int offset) => _done.GetValueOrDefault((batch.Client, batch.FirstSequence + offset)).Batch;
         }
 
         private long HighestOf(ClientId client) => _done.Keys.Where(key => key.Item1 == client).Select(key => key.Item2).DefaultIfEmpty().Max();
 
-        private string One(CommandSegment segment, long sequence, ReadOnlySpan<byte> command, bool comparesBatches)
+        private string One(CommandBatch batch, long sequence, ReadOnlySpan<byte> command, bool comparesBatches)
         {
-            var client = segment.Client;
+            var client = batch.Client;
             long low = 0;
             while (_done.ContainsKey((client, low + 1)))
                 low++;
@@ -145,14 +145,14 @@ public sealed class ExactlyOnceTests
             if (_done.TryGetValue((client, sequence), out var ran))
             {
                 return sequence <= HighestOf(client) - Window ? "ResultForgotten "
-                    : comparesBatches && ran.Batch.BodyDigest != segment.BodyDigest ? "NumberTaken "
+                    : comparesBatches && ran.Batch.BodyDigest != batch.BodyDigest ? "NumberTaken "
                     : $"Executed {Convert.ToHexString(ran.Result)}";
             }
 
             if (sequence > low + Window)
                 return "OutsideWindow ";
             var result = CountingMachine.ResultOf(Runs++, command);
-            _done.Add((client, sequence), (result, segment));
+            _done.Add((client, sequence), (result, batch));
             return $"Executed {Convert.ToHexString(result)}";
         }
     }

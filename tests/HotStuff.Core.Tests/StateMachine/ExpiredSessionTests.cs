@@ -47,41 +47,41 @@ public sealed class ExpiredSessionTests
 
         Assert.True(reader.AtEnd);
         Assert.Equal(Make.Snapshot(_table.Snapshot), Make.Snapshot(restored.Snapshot));
-        Assert.Equal([SessionExpired], Make.Statuses(restored.Execute(Segment(Client(1, birth: 5), 1, "a"), _machine, new Height(11))));
-        Assert.Equal(new Execution(new Height(10), Segment(Client(4, birth: 5), 1, "a").BodyDigest), restored.Execute(Segment(Client(4, birth: 5), 1, "a"), _machine, new Height(11)).Execution);
+        Assert.Equal([SessionExpired], Make.Statuses(restored.Execute(Batch(Client(1, birth: 5), 1, "a"), _machine, new Height(11))));
+        Assert.Equal(new Execution(new Height(10), Batch(Client(4, birth: 5), 1, "a").BodyDigest), restored.Execute(Batch(Client(4, birth: 5), 1, "a"), _machine, new Height(11)).Execution);
     }
 
     [Fact]
     public void Results_name_the_executed_commands_and_height_also_on_a_retry()
     {
-        var segment = Segment(Client(1), 1, "a", "b");
-        var expected = new Execution(new Height(7), segment.BodyDigest);
+        var batch = Batch(Client(1), 1, "a", "b");
+        var expected = new Execution(new Height(7), batch.BodyDigest);
 
-        Assert.Equal(expected, _table.Execute(segment, _machine, new Height(7)).Execution);
-        Assert.Equal(expected, _table.Execute(segment, _machine, new Height(9)).Execution);
-        Assert.Equal(expected, _table.Find(segment)!.Execution);
+        Assert.Equal(expected, _table.Execute(batch, _machine, new Height(7)).Execution);
+        Assert.Equal(expected, _table.Execute(batch, _machine, new Height(9)).Execution);
+        Assert.Equal(expected, _table.Find(batch)!.Execution);
     }
 
     [Fact]
     public void Forgotten_results_do_not_name_the_executed_commands()
     {
-        _table.Execute(Segment(Client(1), 1, "a"), _machine, new Height(7));
+        _table.Execute(Batch(Client(1), 1, "a"), _machine, new Height(7));
         for (var sequence = 2; sequence <= 6; sequence++)
-            _table.Execute(Segment(Client(1), sequence, "a"), _machine, new Height(8));
+            _table.Execute(Batch(Client(1), sequence, "a"), _machine, new Height(8));
 
-        var other = _table.Execute(Segment(Client(1), 1, "x"), _machine, new Height(9));
+        var other = _table.Execute(Batch(Client(1), 1, "x"), _machine, new Height(9));
         Assert.Equal([ResultForgotten], Make.Statuses(other));
         Assert.Equal(default(Execution), other.Execution);
-        Assert.Equal(default(Execution), _table.Find(Segment(Client(1), 1, "x"))!.Execution);
+        Assert.Equal(default(Execution), _table.Find(Batch(Client(1), 1, "x"))!.Execution);
     }
 
     [Fact]
     public void Different_commands_with_used_sequence_numbers_neither_run_nor_pass_for_the_executed_ones()
     {
-        var first = _table.Execute(Segment(Client(1), 1, "a", "b"), _machine, new Height(7));
+        var first = _table.Execute(Batch(Client(1), 1, "a", "b"), _machine, new Height(7));
 
-        Assert.Equal(first.Execution, _table.Execute(Segment(Client(1), 1, "a", "x"), _machine, new Height(8)).Execution);
-        Assert.Equal([NumberTaken, Executed], Make.Statuses(_table.Execute(Segment(Client(1), 2, "x", "y"), _machine, new Height(9))));
+        Assert.Equal(first.Execution, _table.Execute(Batch(Client(1), 1, "a", "x"), _machine, new Height(8)).Execution);
+        Assert.Equal([NumberTaken, Executed], Make.Statuses(_table.Execute(Batch(Client(1), 2, "x", "y"), _machine, new Height(9))));
         Assert.Equal(3, _machine.Applied.Count);
     }
 
@@ -89,7 +89,7 @@ public sealed class ExpiredSessionTests
     public void A_table_of_a_chain_whose_clients_do_not_sign_has_a_stable_encoding()
     {
         var table = new ClientTable(Formats.Unsigned.Limits);
-        table.Execute(Formats.Unsigned.Segment(1, 1, 1), _machine);
+        table.Execute(Formats.Unsigned.Batch(1, 1, 1), _machine);
 
         Assert.Equal(
             "01" + "00000001" + "00000001" + "00000000000000000000000000000001" + "0000000000000001" + "0000000000000001"
@@ -99,9 +99,9 @@ public sealed class ExpiredSessionTests
 
     private static ClientId Client(int number, long birth = 0) => new(((UInt128)birth << 88) | (UInt128)number);
 
-    private static CommandSegment Segment(ClientId client, long first, params string[] commands) =>
-        Formats.Default.CreateSegment(client, first, [.. commands.Select(command => (ReadOnlyMemory<byte>)System.Text.Encoding.ASCII.GetBytes(command))]);
+    private static CommandBatch Batch(ClientId client, long first, params string[] commands) =>
+        Formats.Default.CreateBatch(client, first, [.. commands.Select(command => (ReadOnlyMemory<byte>)System.Text.Encoding.ASCII.GetBytes(command))]);
 
     private List<CommandStatus> Run(ClientId client, long first, long height) =>
-        Make.Statuses(_table.Execute(Segment(client, first, "a"), _machine, new Height(height)));
+        Make.Statuses(_table.Execute(Batch(client, first, "a"), _machine, new Height(height)));
 }

@@ -60,7 +60,7 @@ public class ForgedTableTests
         state.Restore(snapshot, Make.Chain);
         Assert.Equal(snapshot, Make.Snapshot(state.Snapshot));
         Assert.Equal(new Height(9), state.Height);
-        Assert.Equal(["1 Executed 07", "2 ResultForgotten ", "3 Executed "], Make.Hex(state.Execute(Formats.Segment(1, 1, 3))[0]));
+        Assert.Equal(["1 Executed 07", "2 ResultForgotten ", "3 Executed "], Make.Hex(state.Execute(Formats.Batch(1, 1, 3))[0]));
     }
 
     [Fact]

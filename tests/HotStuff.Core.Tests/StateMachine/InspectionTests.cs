@@ -15,7 +15,7 @@ public sealed class InspectionTests
     public void Keys_of_any_bytes_are_listed_in_pages_and_found_by_their_text()
     {
         byte[][] keys = [[0], [.. "a"u8], [.. "a\\x41"u8], [.. "ab"u8], [.. "é\u001b"u8], [.. Enumerable.Repeat((byte)255, 1024)]];
-        _state.Execute(Segment(1, 1, [.. keys.Select(key => KeyValueCommand.Put(key, "v"u8))]));
+        _state.Execute(Batch(1, 1, [.. keys.Select(key => KeyValueCommand.Put(key, "v"u8))]));
         var views = _state.Inspector.Machine;
 
         var first = views.Rows(new RowSelection("entries"), new Paging(4));
@@ -34,8 +34,8 @@ public sealed class InspectionTests
     {
         var block = Block(
             1,
-            Segment(1, 5, KeyValueCommand.Put("k"u8, "v"u8), KeyValueCommand.CompareAndSwap("k"u8, "v"u8, "w"u8)),
-            Segment(2, 1, KeyValueCommand.Increment("n"u8, -2), [2, 200]));
+            Batch(1, 5, KeyValueCommand.Put("k"u8, "v"u8), KeyValueCommand.CompareAndSwap("k"u8, "v"u8, "w"u8)),
+            Batch(2, 1, KeyValueCommand.Increment("n"u8, -2), [2, 200]));
 
         var first = _state.Inspector.Commands(block, new Paging(3));
         var second = _state.Inspector.Commands(block, new Paging(3, first.Next));
@@ -53,11 +53,11 @@ public sealed class InspectionTests
     [Fact]
     public void A_refusal_is_recorded_once_and_also_after_a_restore()
     {
-        var refused = Segment(1, 2, KeyValueCommand.Increment("k"u8, 1));
-        _state.Execute(Segment(1, 1, KeyValueCommand.Put("k"u8, "text"u8)), refused, refused);
+        var refused = Batch(1, 2, KeyValueCommand.Increment("k"u8, 1));
+        _state.Execute(Batch(1, 1, KeyValueCommand.Put("k"u8, "text"u8)), refused, refused);
         var restored = new ReplicatedState(new KeyValueStore(), Formats.Default.Limits);
         restored.Restore(Snapshot(_state.Snapshot), Chain);
-        restored.Execute(refused, Segment(1, 3, [[99]]));
+        restored.Execute(refused, Batch(1, 3, [[99]]));
 
         Assert.Equal("NotANumber", (string?)_state.Inspector.Refusals(caller: null, All).Items.Single()["code"]);
         Assert.Equal("BadCommand", (string?)restored.Inspector.Refusals(caller: null, All).Items.Single()["code"]);
@@ -101,7 +101,7 @@ public sealed class InspectionTests
     [Fact]
     public void A_refusal_keeps_only_the_start_of_a_long_command()
     {
-        _state.Execute(Segment(1, 1, [[99, .. Encoding.ASCII.GetBytes(new string('x', 50_000))]]));
+        _state.Execute(Batch(1, 1, [[99, .. Encoding.ASCII.GetBytes(new string('x', 50_000))]]));
 
         var refusal = _state.Inspector.Refusals(caller: null, All).Items.Single();
 
@@ -115,7 +115,7 @@ public sealed class InspectionTests
         var inspector = new ReplicatedState(new Opaque(), Formats.Default.Limits).Inspector;
 
         Assert.StartsWith("Opaque has no tables", Assert.Throws<InspectionException>(inspector.Machine.Tables).Message, StringComparison.Ordinal);
-        Assert.Equal(@"add\x01", (string?)inspector.Commands(Block(1, Segment(1, 1, [[.. "add"u8, 1]])), All).Items.Single()["command"]);
+        Assert.Equal(@"add\x01", (string?)inspector.Commands(Block(1, Batch(1, 1, [[.. "add"u8, 1]])), All).Items.Single()["command"]);
     }
 
     private sealed class Opaque : IStateMachine

@@ -16,10 +16,10 @@ public sealed class ReadingCostTests
     {
         var machine = new Measured();
         var state = State(machine);
-        state.Execute(Make.Segment(1, 1, [.. Enumerable.Range(0, 4000).Select(i => KeyValueCommand.Put(Key(i), "value"u8))]));
+        state.Execute(Make.Batch(1, 1, [.. Enumerable.Range(0, 4000).Select(i => KeyValueCommand.Put(Key(i), "value"u8))]));
         machine.Bytes = 0;
 
-        state.Execute(Make.Segment(1, 4001, 4000, _ => Scan));
+        state.Execute(Make.Batch(1, 4001, 4000, _ => Scan));
 
         Assert.InRange(machine.Bytes, 1, 17 * 1024 * 1024);
     }
@@ -28,12 +28,12 @@ public sealed class ReadingCostTests
     public void Long_reads_of_one_client_leave_others_their_results()
     {
         var state = State(new KeyValueStore());
-        state.Execute(Make.Segment(1, 1, KeyValueCommand.Put("long"u8, new byte[ValueBytes])));
+        state.Execute(Make.Batch(1, 1, KeyValueCommand.Put("long"u8, new byte[ValueBytes])));
 
         var results = state.Execute(
-            Make.Segment(2, 1, 1000, _ => KeyValueCommand.Get("long"u8)),
-            Make.Segment(3, 1, 10, _ => KeyValueCommand.Get("long"u8)),
-            Make.Segment(4, 1, 1, _ => KeyValueCommand.Increment("n"u8, 1)));
+            Make.Batch(2, 1, 1000, _ => KeyValueCommand.Get("long"u8)),
+            Make.Batch(3, 1, 10, _ => KeyValueCommand.Get("long"u8)),
+            Make.Batch(4, 1, 1, _ => KeyValueCommand.Increment("n"u8, 1)));
 
         Assert.Contains(ResultForgotten, Make.Statuses(results[0]));
         Assert.All(Make.Statuses(results[1]), status => Assert.Equal(Executed, status));
@@ -44,13 +44,13 @@ public sealed class ReadingCostTests
     public void Short_results_after_long_ones_are_kept()
     {
         var state = State(new KeyValueStore());
-        state.Execute(Make.Segment(1, 1, KeyValueCommand.Put("long"u8, new byte[ValueBytes])));
+        state.Execute(Make.Batch(1, 1, KeyValueCommand.Put("long"u8, new byte[ValueBytes])));
 
-        var segment = Make.Segment(
+        var batch = Make.Batch(
             1, 2, 1000, sequence => sequence == 1001 ? KeyValueCommand.Increment("n"u8, 1) : KeyValueCommand.Get("long"u8));
 
-        Assert.Equal(Executed, Make.Statuses(state.Execute(segment)[0])[^1]);
-        Assert.Equal(Executed, Make.Statuses(state.FindResults(segment)!)[^1]);
+        Assert.Equal(Executed, Make.Statuses(state.Execute(batch)[0])[^1]);
+        Assert.Equal(Executed, Make.Statuses(state.FindResults(batch)!)[^1]);
     }
 
     [Fact]
@@ -61,8 +61,8 @@ public sealed class ReadingCostTests
         var random = new Random(1);
         var lengths = Enumerable.Range(0, 300).Select(_ => random.Next(20) == 0 ? random.Next(60_000) : random.Next(3_000)).ToArray();
         var state = new ReplicatedState(new Echo(lengths), limits);
-        var segment = Formats.Unsigned.Segment(1, 1, lengths.Length);
-        state.Execute(segment);
+        var batch = Formats.Unsigned.Batch(1, 1, lengths.Length);
+        state.Execute(batch);
 
         var used = 0;
         var expected = lengths.Select(length =>
@@ -72,7 +72,7 @@ public sealed class ReadingCostTests
             return fits ? Executed : ResultForgotten;
         });
 
-        Assert.Equal(expected, Make.Statuses(state.FindResults(segment)!));
+        Assert.Equal(expected, Make.Statuses(state.FindResults(batch)!));
     }
 
     private static byte[] Key(int number) => System.Text.Encoding.ASCII.GetBytes($"{number:D5}");

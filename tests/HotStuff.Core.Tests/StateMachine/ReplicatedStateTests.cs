@@ -16,9 +16,9 @@ public sealed class ReplicatedStateTests
     {
         var (state, formats) = (NewState(isSigned), Formats.Of(isSigned));
         state.Execute(
-            formats.Segment(1, 1, KeyValueCommand.Put("a"u8, "1"u8), KeyValueCommand.Increment("a"u8, 4)),
-            formats.Segment(2, 3, KeyValueCommand.Put("b"u8, "2"u8)));
-        state.Execute(formats.Segment(1, 1, KeyValueCommand.Put("a"u8, "1"u8)), formats.Segment(2, 1, KeyValueCommand.Get("a"u8)));
+            formats.Batch(1, 1, KeyValueCommand.Put("a"u8, "1"u8), KeyValueCommand.Increment("a"u8, 4)),
+            formats.Batch(2, 3, KeyValueCommand.Put("b"u8, "2"u8)));
+        state.Execute(formats.Batch(1, 1, KeyValueCommand.Put("a"u8, "1"u8)), formats.Batch(2, 1, KeyValueCommand.Get("a"u8)));
         return state;
     }
 
@@ -35,13 +35,13 @@ public sealed class ReplicatedStateTests
     }
 
     [Fact]
-    public void Each_segment_of_a_block_gets_its_results_in_order()
+    public void Each_batch_of_a_block_gets_its_results_in_order()
     {
         var state = NewState();
         var results = state.Execute(
-            Make.Segment(1, 1, KeyValueCommand.Put("a"u8, "x"u8)),
-            Make.Segment(2, 1, KeyValueCommand.Get("a"u8)),
-            Make.Segment(1, 1, KeyValueCommand.Put("a"u8, "x"u8)));
+            Make.Batch(1, 1, KeyValueCommand.Put("a"u8, "x"u8)),
+            Make.Batch(2, 1, KeyValueCommand.Get("a"u8)),
+            Make.Batch(1, 1, KeyValueCommand.Put("a"u8, "x"u8)));
         Assert.Equal([Make.Client(1), Make.Client(2), Make.Client(1)], results.Select(r => r.Client));
         Assert.Equal(["1 Executed 00"], Make.Hex(results[0]));
         Assert.Equal(["1 Executed 0178"], Make.Hex(results[1]));
@@ -64,11 +64,11 @@ public sealed class ReplicatedStateTests
         Assert.Empty(state.Execute(change));
         Assert.Empty(state.Execute());
         Assert.Equal(NewState(isSigned: false).Digest(), state.Digest());
-        var results = state.Execute(Formats.Unsigned.Segment(1, 1, KeyValueCommand.Get("a"u8)));
+        var results = state.Execute(Formats.Unsigned.Batch(1, 1, KeyValueCommand.Get("a"u8)));
 
         // Execute the change like a binary that knows no epoch changes.
         first.Execute(
-            CommandSegment.Create(EpochChange.Client, 1, [KeyValueCommand.Put("a"u8, "x"u8)]), Formats.Unsigned.Segment(1, 1, KeyValueCommand.Get("a"u8)));
+            CommandBatch.Create(EpochChange.Client, 1, [KeyValueCommand.Put("a"u8, "x"u8)]), Formats.Unsigned.Batch(1, 1, KeyValueCommand.Get("a"u8)));
         Assert.Equal(["1 Executed 0178"], Make.Hex(Assert.Single(results)));
         Assert.Equal(first.Digest(), state.Digest());
     }
@@ -96,12 +96,12 @@ public sealed class ReplicatedStateTests
     {
         var one = NewState();
         var other = NewState();
-        one.Execute(Make.Segment(1, 1, 1));
-        other.Execute(Make.Segment(1, 1, 2));
+        one.Execute(Make.Batch(1, 1, 1));
+        other.Execute(Make.Batch(1, 1, 2));
         Assert.NotEqual(one.Digest(), other.Digest());
         Assert.NotEqual(NewState().Digest(), one.Digest());
         other = NewState();
-        other.Execute(Make.Segment(2, 1, 1));
+        other.Execute(Make.Batch(2, 1, 1));
         Assert.NotEqual(one.Digest(), other.Digest());
     }
 
@@ -112,7 +112,7 @@ public sealed class ReplicatedStateTests
         var seen = new HashSet<Digest> { state.Digest() };
         for (var i = 0; i < 10; i++)
         {
-            state.Execute(Make.Segment(5, i + 1, KeyValueCommand.Increment("n"u8, 1)));
+            state.Execute(Make.Batch(5, i + 1, KeyValueCommand.Increment("n"u8, 1)));
             Assert.True(seen.Add(state.Digest()));
         }
     }
@@ -122,14 +122,14 @@ public sealed class ReplicatedStateTests
     {
         var state = Busy();
         var copy = NewState();
-        copy.Execute(Make.Segment(7, 1, KeyValueCommand.Put("gone"u8, "after"u8)));
+        copy.Execute(Make.Batch(7, 1, KeyValueCommand.Put("gone"u8, "after"u8)));
         copy.Digest();
         copy.Restore(Make.Snapshot(state.Snapshot), Make.Chain);
         Assert.Equal(state.Height, copy.Height);
         Assert.Equal(state.Digest(), copy.Digest());
         Assert.Equal(Make.Snapshot(state.Snapshot), Make.Snapshot(copy.Snapshot));
 
-        var again = Make.Segment(1, 1, 2);
+        var again = Make.Batch(1, 1, 2);
         Assert.Equal(Make.Hex(state.Execute(again)[0]), Make.Hex(copy.Execute(again)[0]));
         Assert.Equal(state.Digest(), copy.Digest());
     }
@@ -150,7 +150,7 @@ public sealed class ReplicatedStateTests
                 for (var i = 0; i < sizes.Length; i++)
                 {
                     var block = Make.Block(
-                        i + 1, sizes[i] == 0 ? [] : [Make.Segment(sizes[i], 1 + i, KeyValueCommand.Put([(byte)sizes[i]], new byte[10 * sizes[i]]))]);
+                        i + 1, sizes[i] == 0 ? [] : [Make.Batch(sizes[i], 1 + i, KeyValueCommand.Put([(byte)sizes[i]], new byte[10 * sizes[i]]))]);
                     since.Add(block);
                     if (i == restart % sizes.Length)
                     {
@@ -193,7 +193,7 @@ public sealed class ReplicatedStateTests
                 bytes = grow < 0 ? bytes[..^-grow] : [.. bytes, .. new byte[grow]];
 
                 var state = NewState(isSigned);
-                state.Execute(Formats.Of(isSigned).Segment(9, 1, KeyValueCommand.Put("k"u8, "v"u8)));
+                state.Execute(Formats.Of(isSigned).Batch(9, 1, KeyValueCommand.Put("k"u8, "v"u8)));
                 var before = Make.Snapshot(state.Snapshot);
                 var accepted = true;
                 try
@@ -236,7 +236,7 @@ public sealed class ReplicatedStateTests
         Assert.Throws<InvalidDataException>(() => new ReplicatedState(new KeyValueStore(), Limits with { MaxSessions = 1 }).Restore(bytes, Make.Chain));
 
         var gap = NewState();
-        gap.Execute(Make.Segment(1, 40, 1));
+        gap.Execute(Make.Batch(1, 40, 1));
         bytes = Make.Snapshot(gap.Snapshot);
         ReplicatedState WithWindow(int width) => new(new KeyValueStore(), Limits with { ClientWindow = width });
         Assert.Throws<InvalidDataException>(() => WithWindow(39).Restore(bytes, Make.Chain));
@@ -244,7 +244,7 @@ public sealed class ReplicatedStateTests
     }
 
     [Fact]
-    public void Executing_commands_allocates_for_segments_and_not_for_commands()
+    public void Executing_commands_allocates_for_batches_and_not_for_commands()
     {
         const int Commands = 4_000;
         var store = new KeyValueStore();
@@ -256,21 +256,21 @@ public sealed class ReplicatedStateTests
         for (var i = 0; i < 2_500; i++)
             ((IStateMachine)store).Apply(default, large, results);
         for (var i = 0; i < 3; i++)
-            state.Execute(Make.Segment(1, 1 + (i * Commands), Commands), Make.Segment(2, 1 + (i * Commands), Commands, _ => put));
+            state.Execute(Make.Batch(1, 1 + (i * Commands), Commands), Make.Batch(2, 1 + (i * Commands), Commands, _ => put));
 
         // The results themselves take 2 and 3 bytes a command.
-        Assert.InRange(Least(i => [Make.Segment(1, 1 + ((3 + i) * Commands), Commands)]), 1, (2 * Commands) + 1_000);
-        Assert.InRange(Least(i => [Make.Segment(2, 1 + ((3 + i) * Commands), Commands, _ => put)]), 1, (3 * Commands) + 1_000);
-        Assert.InRange(Least(_ => [Make.Segment(2, 1 + (7 * Commands), Commands, _ => put)]), 1, 200);
+        Assert.InRange(Least(i => [Make.Batch(1, 1 + ((3 + i) * Commands), Commands)]), 1, (2 * Commands) + 1_000);
+        Assert.InRange(Least(i => [Make.Batch(2, 1 + ((3 + i) * Commands), Commands, _ => put)]), 1, (3 * Commands) + 1_000);
+        Assert.InRange(Least(_ => [Make.Batch(2, 1 + (7 * Commands), Commands, _ => put)]), 1, 200);
         Assert.Equal(16 * Commands, state.CommandsExecuted);
 
         // The minimum over five blocks: a concurrent garbage collection is counted as a few kilobytes.
-        long Least(Func<int, CommandSegment[]> segments)
+        long Least(Func<int, CommandBatch[]> batches)
         {
             var least = long.MaxValue;
             for (var i = 0; i < 5; i++)
             {
-                var block = Make.Block(height += 1, segments(i));
+                var block = Make.Block(height += 1, batches(i));
                 var before = GC.GetAllocatedBytesForCurrentThread();
                 state.Execute(block);
                 least = Math.Min(least, GC.GetAllocatedBytesForCurrentThread() - before);

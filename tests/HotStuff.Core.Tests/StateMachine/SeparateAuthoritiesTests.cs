@@ -236,7 +236,7 @@ public sealed class SeparateAuthoritiesTests
         return id;
     }
 
-    private static byte[] Key(int number) => [.. new byte[SegmentProof.KeySize - 4], .. BitConverter.GetBytes(number)];
+    private static byte[] Key(int number) => [.. new byte[BatchProof.KeySize - 4], .. BitConverter.GetBytes(number)];
 
     private static ClientAuthorities AuthoritiesOf(params int[] keys) => new(keys.Select(key => Convert.ToHexString(Key(key))));
 
@@ -281,13 +281,13 @@ public sealed class SeparateAuthoritiesTests
         return session;
     }
 
-    private CommandSegment Batch(ClientId session, params ReadOnlyMemory<byte>[] commands) =>
-        Formats.Default.CreateSegment(session, _table.HighestOf(session) + 1, [.. commands]);
+    private CommandBatch Batch(ClientId session, params ReadOnlyMemory<byte>[] commands) =>
+        Formats.Default.CreateBatch(session, _table.HighestOf(session) + 1, [.. commands]);
 
     private string Send(ClientId session, byte[] command) => Execute(Batch(session, command))[0];
 
     /// <summary>For each command: empty if it ran, or else the denial or the status.</summary>
-    private List<string> Execute(CommandSegment batch) =>
+    private List<string> Execute(CommandBatch batch) =>
         Make.List(_table.Execute(batch, _store, new Height(_height))).ConvertAll(result => result.Status switch
         {
             CommandStatus.Executed => "",

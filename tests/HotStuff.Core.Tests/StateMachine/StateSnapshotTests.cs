@@ -65,11 +65,11 @@ public sealed class StateSnapshotTests
     public void A_state_machine_that_only_writes_all_at_once_is_written_in_pieces_too()
     {
         var state = new ReplicatedState(new CountingMachine(), Formats.Default.Limits);
-        state.Execute(Make.Segment(1, 1, 3, s => [(byte)s, 7]));
+        state.Execute(Make.Batch(1, 1, 3, s => [(byte)s, 7]));
         var whole = Make.Snapshot(state.Snapshot);
 
         using var snapshot = state.BeginSnapshot();
-        state.Execute(Make.Segment(1, 4, 3, s => [(byte)s, 8]));
+        state.Execute(Make.Batch(1, 4, 3, s => [(byte)s, 8]));
         var pieces = new List<byte[]>();
         bool hasMore;
         do
@@ -89,7 +89,7 @@ public sealed class StateSnapshotTests
     public void A_state_is_restored_from_a_stream_with_short_reads()
     {
         var state = new ReplicatedState(new KeyValueStore(), Formats.Default.Limits);
-        state.Execute(Make.Segment(1, 1, KeyValueCommand.Put([1], new byte[60_000]), KeyValueCommand.Put([2], [])));
+        state.Execute(Make.Batch(1, 1, KeyValueCommand.Put([1], new byte[60_000]), KeyValueCommand.Put([2], [])));
         var whole = Make.Snapshot(state.Snapshot);
 
         var copy = new ReplicatedState(new KeyValueStore(), Formats.Default.Limits);

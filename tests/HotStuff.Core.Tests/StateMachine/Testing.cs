@@ -55,27 +55,27 @@ internal static class Make
 
     public static ClientId Client(int number) => new((UInt128)number);
 
-    public static CommandSegment Segment(int client, long first, int count, Func<long, byte[]>? command = null) =>
-        Formats.Default.Segment(client, first, count, command);
+    public static CommandBatch Batch(int client, long first, int count, Func<long, byte[]>? command = null) =>
+        Formats.Default.Batch(client, first, count, command);
 
-    public static CommandSegment Segment(this Formats formats, int client, long first, int count, Func<long, byte[]>? command = null) =>
-        formats.CreateSegment(
+    public static CommandBatch Batch(this Formats formats, int client, long first, int count, Func<long, byte[]>? command = null) =>
+        formats.CreateBatch(
             Client(client), first, [.. Enumerable.Range(0, count).Select(i => (ReadOnlyMemory<byte>)(command?.Invoke(first + i) ?? []))]);
 
-    public static CommandSegment Segment(int client, long first, params byte[][] commands) =>
-        Formats.Default.Segment(client, first, commands);
+    public static CommandBatch Batch(int client, long first, params byte[][] commands) =>
+        Formats.Default.Batch(client, first, commands);
 
-    public static CommandSegment Segment(this Formats formats, int client, long first, params byte[][] commands) =>
-        formats.Segment(client, first, commands.Length, s => commands[s - first]);
+    public static CommandBatch Batch(this Formats formats, int client, long first, params byte[][] commands) =>
+        formats.Batch(client, first, commands.Length, s => commands[s - first]);
 
-    public static Block Block(long height, params CommandSegment[] segments) => Formats.Default.Block(height, segments);
+    public static Block Block(long height, params CommandBatch[] batches) => Formats.Default.Block(height, batches);
 
-    public static Block Block(this Formats formats, long height, params CommandSegment[] segments) =>
+    public static Block Block(this Formats formats, long height, params CommandBatch[] batches) =>
         formats.CreateBlock(
-            Chain, Epoch.Genesis, new View(height), new Height(height), new ReplicaId(0), Consensus.Block.GenesisCertificate(Chain), segments);
+            Chain, Epoch.Genesis, new View(height), new Height(height), new ReplicaId(0), Consensus.Block.GenesisCertificate(Chain), batches);
 
-    public static IReadOnlyList<SegmentResults> Execute(this ReplicatedState state, params CommandSegment[] segments) =>
-        state.Execute(new Formats(state.Limits).Block(state.Height.Number + 1, segments));
+    public static IReadOnlyList<BatchResults> Execute(this ReplicatedState state, params CommandBatch[] batches) =>
+        state.Execute(new Formats(state.Limits).Block(state.Height.Number + 1, batches));
 
     public static byte[] Snapshot(Action<IBufferWriter<byte>> snapshot)
     {
@@ -84,7 +84,7 @@ internal static class Make
         return writer.WrittenSpan.ToArray();
     }
 
-    public static List<CommandResult> List(SegmentResults results)
+    public static List<CommandResult> List(BatchResults results)
     {
         var list = new List<CommandResult>();
         foreach (var result in results)
@@ -92,8 +92,8 @@ internal static class Make
         return list;
     }
 
-    public static List<CommandStatus> Statuses(SegmentResults results) => List(results).ConvertAll(result => result.Status);
+    public static List<CommandStatus> Statuses(BatchResults results) => List(results).ConvertAll(result => result.Status);
 
-    public static List<string> Hex(SegmentResults results) =>
+    public static List<string> Hex(BatchResults results) =>
         List(results).ConvertAll(result => $"{result.Sequence} {result.Status} {Convert.ToHexString(result.Result.Span)}");
 }

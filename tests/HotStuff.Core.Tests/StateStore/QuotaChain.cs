@@ -41,18 +41,18 @@ internal sealed class QuotaChain
         var (client, first) = (new ClientId((UInt128)member + 1), _sequences[member] + 1);
         ReadOnlyMemory<byte>[] commands = first > 1 ? [command] : [RightsCommand.UseGrant(Chains.Chain, client, Grants[member], Sign), command];
         _sequences[member] += commands.Length;
-        return Add([Formats.Default.CreateSegment(client, first, commands)]);
+        return Add([Formats.Default.CreateBatch(client, first, commands)]);
     }
 
-    private static Signature Sign(byte[] statement) => new(new byte[SegmentProof.SignatureSize]);
+    private static Signature Sign(byte[] statement) => new(new byte[BatchProof.SignatureSize]);
 
-    private Block Add(CommandSegment[] segments) => Last = Formats.Default.CreateBlock(
+    private Block Add(CommandBatch[] batches) => Last = Formats.Default.CreateBlock(
         Chains.Chain,
         new Epoch(_epochs.Count - 1),
         new View(Last.View.Number + 1),
         Last.Height.Next,
         new ReplicaId(0),
         new QuorumCertificate(new VoteStatement(new Epoch(_epochs.Count - 1), Last.View, Last.Id, Phase.Generic), new Signature(new byte[] { 1 })),
-        segments,
+        batches,
         time: Now);
 }

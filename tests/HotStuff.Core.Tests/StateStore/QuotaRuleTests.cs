@@ -164,7 +164,7 @@ public sealed class QuotaRuleTests
         Assert.Equal([0, 0, 0], Usage);
     }
 
-    internal static byte[] ResultOf(IReadOnlyList<SegmentResults> results)
+    internal static byte[] ResultOf(IReadOnlyList<BatchResults> results)
     {
         byte[] last = [];
         foreach (var result in results[0])

@@ -43,7 +43,7 @@ internal sealed class StateReplica(IStateDisk disk, ProtocolLimits limits) : IDi
         new ReplicaId(0),
         new QuorumCertificate(new VoteStatement(Epoch.Genesis, parent.View, parent.Id, Phase.Generic), new Signature(new byte[] { 1 })),
         commands.Select(command => (ReadOnlyMemory<byte>)command).ToArray() is { Length: > 0 } all
-            ? [Formats.Default.CreateSegment(new ClientId((UInt128)parent.Height.Next.Number), 1, all)]
+            ? [Formats.Default.CreateBatch(new ClientId((UInt128)parent.Height.Next.Number), 1, all)]
             : []);
 
     public void Start(bool isOnDisk, IStateMachine? machine = null)
@@ -72,7 +72,7 @@ internal sealed class StateReplica(IStateDisk disk, ProtocolLimits limits) : IDi
         return block;
     }
 
-    public IReadOnlyList<SegmentResults> Commit(Block block)
+    public IReadOnlyList<BatchResults> Commit(Block block)
     {
         Store.Commit([block]);
         return Execute(block, TakesSnapshot());
@@ -116,7 +116,7 @@ internal sealed class StateReplica(IStateDisk disk, ProtocolLimits limits) : IDi
         _stored = null;
     }
 
-    private IReadOnlyList<SegmentResults> Execute(Block block, bool takesSnapshot)
+    private IReadOnlyList<BatchResults> Execute(Block block, bool takesSnapshot)
     {
         var results = State.Execute(block);
         if (State.IsSnapshotDue)

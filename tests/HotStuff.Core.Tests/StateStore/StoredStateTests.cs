@@ -316,7 +316,7 @@ public sealed class StoredStateTests : IDisposable
         };
     }
 
-    private static string Text(IReadOnlyList<SegmentResults> results) =>
+    private static string Text(IReadOnlyList<BatchResults> results) =>
         string.Concat(results.Select(batch => Convert.ToHexString(batch.Encoded.Span)));
 
     private RocksDisk Rocks() => new(_directory.File("state"), cacheBytes: 8 * 1024 * 1024);

@@ -34,8 +34,8 @@ public sealed class BlockFilesTests : IDisposable
     [Fact]
     public void A_block_of_more_batches_than_one_system_call_takes_survives_a_restart()
     {
-        CommandSegment[] batches =
-            [.. Enumerable.Range(1, 3_000).Select(i => Formats.Default.CreateSegment(new ClientId(7), i, [new byte[9]]))];
+        CommandBatch[] batches =
+            [.. Enumerable.Range(1, 3_000).Select(i => Formats.Default.CreateBatch(new ClientId(7), i, [new byte[9]]))];
         var block = Formats.Default.CreateBlock(
             Chain, Epoch.Genesis, new View(1), new Height(1), default, Block.GenesisCertificate(Chain), batches);
         using (var store = Open())

@@ -59,8 +59,8 @@ internal static class Chains
     {
         formats ??= Formats.Default;
         var justify = new QuorumCertificate(new VoteStatement(Epoch.Genesis, parent.View, parent.Id, Phase.Generic), new Signature(new byte[] { 1, 2, 3 }));
-        CommandSegment[] segments = size == 0 ? [] : [formats.CreateSegment(new ClientId(7), view, [new byte[size]])];
-        return formats.CreateBlock(Chain, Epoch.Genesis, new View(view), parent.Height.Next, new ReplicaId((int)(view % 4)), justify, segments);
+        CommandBatch[] batches = size == 0 ? [] : [formats.CreateBatch(new ClientId(7), view, [new byte[size]])];
+        return formats.CreateBlock(Chain, Epoch.Genesis, new View(view), parent.Height.Next, new ReplicaId((int)(view % 4)), justify, batches);
     }
 
     /// <summary><paramref name="count"/> blocks, each the parent of the next, in consecutive views.</summary>

@@ -88,7 +88,7 @@ public abstract partial class RocksDbStoreTests(bool withFsync) : ReplicaStoreCo
 
         using var store = ReplicaStores.Open(Data, _durability, Chain, Limits with { MaxBlockBytes = 1024, MaxCommandBytes = 100 });
 
-        Assert.Equal(50_000, Assert.Single(store.FindCommitted(new Height(1))!.Segments).Body.Length - 3);
+        Assert.Equal(50_000, Assert.Single(store.FindCommitted(new Height(1))!.Batches).Body.Length - 3);
         Assert.Equal(contents, store.Snapshots.ReadAll(Assert.Single(store.Snapshots.All).Manifest.Digest));
     }
 

@@ -7,7 +7,7 @@ namespace HotStuff.Mutations.Tests;
 /// <summary>A simulated cluster whose invariants are checked at every step: those of the simulator and those of <see cref="Authenticity"/>.</summary>
 internal sealed class Arena
 {
-    private readonly List<CommandSegment> _sent = [];
+    private readonly List<CommandBatch> _sent = [];
 
     public Arena(string protocol, int size = 4, string leaders = "round-robin", SimulatedKeys? keys = null, ReplicaOptions? options = null)
     {
@@ -56,8 +56,8 @@ internal sealed class Arena
     /// <summary>Resubmits all of the client's commands.</summary>
     public void SubmitAgain()
     {
-        foreach (var segment in _sent)
-            Send(segment, []);
+        foreach (var batch in _sent)
+            Send(batch, []);
     }
 
     /// <summary>EventualCommit: all honest replicas that are up execute all commands before the limit.</summary>
@@ -72,9 +72,9 @@ internal sealed class Arena
 
     public void Run(TimeSpan time) => Cluster.Run(time);
 
-    private void Send(CommandSegment segment, int[] gateways)
+    private void Send(CommandBatch batch, int[] gateways)
     {
         foreach (var replica in Cluster.Replicas.Where(replica => replica.IsUp && (gateways.Length == 0 || gateways.Contains(replica.Id.Index))).ToList())
-            Cluster.Submit(replica.Id, segment);
+            Cluster.Submit(replica.Id, batch);
     }
 }

@@ -53,7 +53,7 @@ internal sealed class Attacker : IBehaviour
         if (effect is not Effect.Broadcast { Message: Proposal { EntryCertificate: null, Block: var block } })
             return [effect];
         var higher = DefaultBlock(
-            self.Committee.Chain, block.Epoch, block.View, block.Height.Next, block.Proposer, block.Justify, block.Segments, block.Suspensions,
+            self.Committee.Chain, block.Epoch, block.View, block.Height.Next, block.Proposer, block.Justify, block.Batches, block.Exclusions,
             block.Time);
         return [new Effect.Broadcast(Propose(self, higher))];
     });

@@ -166,7 +166,7 @@ internal sealed class Authenticity
     /// <summary>Byzantine replicas may have signed anything.</summary>
     private void RequireQuorum(Func<ReplicaId, bool> said, object certificate)
     {
-        var signers = _cluster.Keys.Committee.Members.Count(member => !IsHonest(member) || said(member));
+        var signers = _cluster.Keys.Committee.Validators.Count(member => !IsHonest(member) || said(member));
         if (signers < _cluster.Keys.Committee.Size - _cluster.Keys.Committee.MaxFaulty)
             throw new InvariantBrokenException("Authentic", $"{certificate} with the words of {signers} at most");
     }

@@ -25,7 +25,7 @@ internal static class Exclusions
             leader,
             Block.GenesisCertificate(chain),
             [],
-            [.. cluster.Keys.Committee.Members.Select(member => new Suspension(member, new View(1_000), 1))]);
+            [.. cluster.Keys.Committee.Validators.Select(member => new Exclusion(member, new View(1_000), 1))]);
         var signature = cluster.Keys.Signers[leader.Index].Sign(SignedBytes.Proposal(chain, block.Epoch, block.View, block.Id));
         cluster.Send(leader, new ReplicaId(0), new Proposal(block, null, signature));
         cluster.Run(Arena.Ms(5));

@@ -9,7 +9,7 @@ namespace HotStuff.Mutations.Tests;
 /// </summary>
 internal static class Floods
 {
-    private static readonly HashSet<SegmentKey> Nothing = [];
+    private static readonly HashSet<BatchKey> Nothing = [];
     private static readonly ReplicaId Flooder = new(3);
 
     public static IReadOnlyDictionary<string, Action> Hunts { get; } = new Dictionary<string, Action>(StringComparer.Ordinal)
@@ -58,7 +58,7 @@ internal static class Floods
         var large = EmptyCommands(1, 4);
         mempool.Add(large, new ReplicaId(1));
         var isPicked = Enumerable.Range(0, 20).Any(proposals => mempool.Pick(Nothing, 4, 10_000, proposals).Contains(large));
-        Require(isPicked, "20 blocks had no room for the large segment");
+        Require(isPicked, "20 blocks had no room for the large batch");
     }
 
     /// <summary>
@@ -74,7 +74,7 @@ internal static class Floods
         arena.RequireCommit(20 * Arena.Second);
         arena.Run(Arena.Second);
         var victim = arena.Honest.First(replica => replica.Id != replica.Replica.NextProposer);
-        arena.Cluster.Send(Flooder, victim.Id, new Effect.PassOn(victim.Id, [EmptyCommands(100, 1)]));
+        arena.Cluster.Send(Flooder, victim.Id, new Effect.Forward(victim.Id, [EmptyCommands(100, 1)]));
         arena.Run(Arena.Second);
         if (victim.State.CommandsExecuted < 2)
             throw new InvariantBrokenException("EventualCommit", $"{victim.Id} knows of a command that no leader knows");

@@ -62,7 +62,7 @@ internal static class Hardships
         var arena = new Arena("chained");
         var cluster = arena.Cluster;
         cluster.Start();
-        cluster.Deliver = envelope => envelope.Message is not (Vote or Effect.PassOn) && (envelope.Message is not Proposal || envelope.ToNode != 0);
+        cluster.Deliver = envelope => envelope.Message is not (Vote or Effect.Forward) && (envelope.Message is not Proposal || envelope.ToNode != 0);
         arena.Submit(1);
         cluster.Replicas[1].Crash();
         cluster.RunUntil(() => cluster.Replicas[3].Status.UncommittedBlocks > 0, Arena.Second);
@@ -96,7 +96,7 @@ internal static class Hardships
         var cluster = arena.Cluster;
         cluster.Start();
         cluster.Deliver = envelope => envelope.Message is not EndShare;
-        cluster.Submit(new ReplicaId(0), ModelEpochs.Create(cluster.Keys.Committee, [.. cluster.Keys.Committee.Members], "chained"));
+        cluster.Submit(new ReplicaId(0), ModelEpochs.Create(cluster.Keys.Committee, [.. cluster.Keys.Committee.Validators], "chained"));
         arena.Run(Arena.Second);
         cluster.Deliver = _ => true;
         arena.Run(Arena.Second);

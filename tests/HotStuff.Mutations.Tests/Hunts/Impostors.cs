@@ -33,7 +33,7 @@ internal sealed class Impostors
         var encoded = own.Encoded.ToArray();
         encoded[^1] ^= 1;
         ReadOnlyMemory<byte> bytes = encoded;
-        return CommandSegment.TryRead(ref bytes, int.MaxValue)!;
+        return CommandBatch.TryRead(ref bytes, int.MaxValue)!;
     });
 
     /// <summary>Commands in the client's name, signed with another key.</summary>
@@ -41,11 +41,11 @@ internal sealed class Impostors
     {
         var hunt = new Impostors();
         var other = new ModelClientSigner(hunt.Chain, 2) { Client = hunt._client.Client };
-        hunt.Order(own => CommandSegment.Create(hunt.Chain, other, own.FirstSequence, own.ValidUntil, Pay));
+        hunt.Order(own => CommandBatch.Create(hunt.Chain, other, own.FirstSequence, own.ValidUntil, Pay));
     }
 
     /// <summary>Commands in the client's name without any signature.</summary>
-    public static void Unsigned() => new Impostors().Order(own => CommandSegment.Create(own.Client, own.FirstSequence, Pay));
+    public static void Unsigned() => new Impostors().Order(own => CommandBatch.Create(own.Client, own.FirstSequence, Pay));
 
     /// <summary>The client's real command, ordered above its expiry height.</summary>
     public static void Expired()
@@ -62,28 +62,28 @@ internal sealed class Impostors
         hunt._cluster.Start();
         hunt.Submit(first);
         for (var other = 2; other <= 4; other++)
-            hunt.Submit(CommandSegment.Create(hunt.Chain, new ModelClientSigner(hunt.Chain, other), 1, new Height(1_000), Pay));
+            hunt.Submit(CommandBatch.Create(hunt.Chain, new ModelClientSigner(hunt.Chain, other), 1, new Height(1_000), Pay));
         // By now no mempool remembers the command, so a Byzantine replica can replay it.
         hunt._cluster.Replicas[1].Behaviour = new Substitute(_ => first);
-        hunt.Submit(CommandSegment.Create(hunt.Chain, new ModelClientSigner(hunt.Chain, 5, birth: new Height(1)), 1, new Height(1_000), Pay));
+        hunt.Submit(CommandBatch.Create(hunt.Chain, new ModelClientSigner(hunt.Chain, 5, birth: new Height(1)), 1, new Height(1_000), Pay));
         hunt._cluster.Run(5 * Arena.Second);
         hunt._invariants.CheckExecuted();
     }
 
-    private CommandSegment Give(long sequence, long validUntil)
+    private CommandBatch Give(long sequence, long validUntil)
     {
-        var given = CommandSegment.Create(Chain, _client, sequence, new Height(validUntil), [KeyValueCommand.Increment("alice"u8, 1)]);
+        var given = CommandBatch.Create(Chain, _client, sequence, new Height(validUntil), [KeyValueCommand.Increment("alice"u8, 1)]);
         _invariants.Gives(given);
         return given;
     }
 
-    private void Submit(CommandSegment segment)
+    private void Submit(CommandBatch batch)
     {
-        _cluster.Submit(new ReplicaId(0), segment);
+        _cluster.Submit(new ReplicaId(0), batch);
         _cluster.Run(Arena.Second);
     }
 
-    private void Order(Func<CommandSegment, CommandSegment> instead)
+    private void Order(Func<CommandBatch, CommandBatch> instead)
     {
         _cluster.Replicas[1].Behaviour = new Substitute(instead);
         _cluster.Start();
@@ -91,7 +91,7 @@ internal sealed class Impostors
         _cluster.Run(5 * Arena.Second);
     }
 
-    private sealed class Substitute(Func<CommandSegment, CommandSegment> instead) : IBehaviour
+    private sealed class Substitute(Func<CommandBatch, CommandBatch> instead) : IBehaviour
     {
         public long Acts { get; private set; }
 
@@ -108,12 +108,12 @@ internal sealed class Impostors
                 Acts++;
                 var other = DefaultBlock(
                     self.Committee.Chain, block.Epoch, block.View, block.Height, block.Proposer, block.Justify,
-                    [.. block.Segments.Select(instead)], block.Suspensions, block.Time);
+                    [.. block.Batches.Select(instead)], block.Exclusions, block.Time);
                 var signature = self.Signer.Sign(self.Committee.Scope.Proposal(other.Epoch, other.View, other.Id));
                 yield return new Effect.Broadcast(new Proposal(other, proposal.EntryCertificate, signature));
                 var vote = new VoteStatement(other.Epoch, other.View, other.Id, Phase.Generic);
                 var share = new SignatureShare(self.Signer.Replica, self.Signer.SignShare(self.Committee.Scope.Vote(vote)));
-                foreach (var member in self.Committee.Members.Where(member => member != self.Signer.Replica))
+                foreach (var member in self.Committee.Validators.Where(member => member != self.Signer.Replica))
                     yield return new Effect.Send(member, new Vote(vote, share));
             }
         }

@@ -19,7 +19,7 @@ internal static class LaneFaults
             Run((_, sent) => sent is not { Message: LaneBatch, FromNode: 0, ToNode: 2 }).Exists(sent => sent.Message is Parts),
             "LinksOnce",
             "the replica that is left out gets whole blocks"),
-        ["lost marks"] = () => Run((_, sent) => sent.Message is not (LaneWatermarks or Effect.PassOn)),
+        ["lost marks"] = () => Run((_, sent) => sent.Message is not (LaneWatermarks or Effect.Forward)),
         ["two contents under one number"] = () => RequireShortViews(Run(SwapContents)),
         ["low marks"] = () => Require(
             Run((cluster, sent) => Mark(cluster, sent, 1)).Exists(sent => sent is { Message: CompactProposal, FromNode: not 3 }),
@@ -34,9 +34,9 @@ internal static class LaneFaults
 
     private static bool SwapContents(SimulatedCluster cluster, Envelope sent)
     {
-        if (sent is not { Message: LaneBatch { Segment.Count: InBatch } batch, FromNode: 0, ToNode: 2 })
+        if (sent is not { Message: LaneBatch { Batch.Count: InBatch } batch, FromNode: 0, ToNode: 2 })
             return true;
-        cluster.Send(sent.From, sent.To, batch with { Segment = EmptyCommands(1000 + (int)(batch.Number % 1000), 1) });
+        cluster.Send(sent.From, sent.To, batch with { Batch = EmptyCommands(1000 + (int)(batch.Number % 1000), 1) });
         return false;
     }
 

@@ -19,7 +19,7 @@ internal static class OneRound
         cluster.Deliver = envelope => (envelope.FromNode, envelope.ToNode) is (1, 2) or (3, 2) || (envelope.FromNode == 1 && envelope is { ToNode: 3, Message: Proposal });
         cluster.Start();
         foreach (var replica in cluster.Replicas)
-            replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1 + replica.Node, first: 1)], PassedOn: true));
+            replica.Advance(new ReplicaEvent.CommandsArrived([SignedCommands(client: 1 + replica.Node, first: 1)], IsForwarded: true));
         if (!cluster.RunUntil(() => witness.Committed.Count > 0, Arena.Second))
             throw new InvariantBrokenException("EventualCommit", "the situation did not come about");
 

@@ -58,7 +58,7 @@ internal static class Recovery
         var from = cluster.Replicas[0].Replica.HighestCertified ?? throw new InvalidOperationException("nothing is certified");
         if (isForgotten)
             cluster.Replicas[0].Crash();
-        cluster.Submit(replaced[0].Id, ModelEpochs.Create(committee, [.. committee.Members], protocol, new Salvage(Salvage.FirstView, from)));
+        cluster.Submit(replaced[0].Id, ModelEpochs.Create(committee, [.. committee.Validators], protocol, new Salvage(Salvage.FirstView, from)));
         if (!cluster.RunUntil(() => replaced.All(replica => replica.Epoch.Committee.Epoch == new Epoch(1)), 30 * Arena.Second))
             throw new InvariantBrokenException("EventualCommit", "the chain does not continue from the block that the operators chose");
     }

@@ -49,8 +49,8 @@ internal static class RestoredCopy
     public static void Propose(SimulatedCluster cluster, int leader, int to, int command)
     {
         var chain = cluster.Keys.Committee.Chain;
-        var segment = SignedCommands(client: 1, first: command);
-        var block = DefaultBlock(chain, Epoch.Genesis, new View(1), new Height(1), new ReplicaId(leader), Block.GenesisCertificate(chain), [segment]);
+        var batch = SignedCommands(client: 1, first: command);
+        var block = DefaultBlock(chain, Epoch.Genesis, new View(1), new Height(1), new ReplicaId(leader), Block.GenesisCertificate(chain), [batch]);
         var signature = cluster.Keys.Signers[leader].Sign(SignedBytes.Proposal(chain, block.Epoch, block.View, block.Id));
         cluster.Send(new ReplicaId(leader), new ReplicaId(to), new Proposal(block, null, signature));
     }

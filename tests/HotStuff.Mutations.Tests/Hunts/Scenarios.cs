@@ -40,7 +40,7 @@ internal static class Scenarios
         ["two dead of seven"] = () => Hardships.OneDead(7, "chained", 1, 2),
         ["tail forked"] = TailForks.Run,
         ["tail forked in haste"] = TailForks.RunInHaste,
-        ["withheld certificates chained"] = () => Withholders.Run("chained", "withhold-certificates", suspendedWithin: 8),
+        ["withheld certificates chained"] = () => Withholders.Run("chained", "withhold-certificates", excludedWithin: 8),
         ["withheld certificates basic"] = () => Withholders.Run("basic", "withhold-certificates"),
         ["withheld votes chained"] = () => Withholders.Run("chained", "fork-tail"),
         ["slow leader hotstuff2"] = () => Withholders.Run("hotstuff2", "slow-leader"),

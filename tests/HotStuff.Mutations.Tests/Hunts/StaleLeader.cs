@@ -62,7 +62,7 @@ internal sealed class StaleLeader : IBehaviour
         };
         if (vote is null || vote.Statement.Block != _fork?.Id || Collect(vote) is not { } certificate)
             return;
-        foreach (var replica in _arena.Cluster.Keys.Committee.Members)
+        foreach (var replica in _arena.Cluster.Keys.Committee.Validators)
             _arena.Cluster.Send(new ReplicaId(_byzantine), replica, new NextView(new ReplicaId(_byzantine), certificate, null));
     }
 
@@ -94,7 +94,7 @@ internal sealed class StaleLeader : IBehaviour
         // Statuses that choose the committed block.
         var justify = _isOneRound ? proposal.Block.Justify with { Statement = genesis.Statement with { Phase = Phase.Status } } : genesis;
         _fork = DefaultBlock(
-            chain, proposal.Block.Epoch, proposal.Block.View, new Height(1), proposal.From, justify, proposal.Block.Segments, time: proposal.Block.Time);
+            chain, proposal.Block.Epoch, proposal.Block.View, new Height(1), proposal.From, justify, proposal.Block.Batches, time: proposal.Block.Time);
         return new Effect.Broadcast(new Proposal(_fork, entry, self.Signer.Sign(SignedBytes.Proposal(chain, _fork.Epoch, _fork.View, _fork.Id))));
     }
 

@@ -12,7 +12,7 @@ internal static class Withholders
     private const int ByzantineReplica = 2;
     private const int MinCommands = 400;
 
-    public static void Run(string protocol, string behaviour, int? suspendedWithin = null)
+    public static void Run(string protocol, string behaviour, int? excludedWithin = null)
     {
         var arena = new Arena(protocol, leaders: LeaderElections.Default);
         arena.Cluster.Replicas[ByzantineReplica].Behaviour = Behaviours.Create(behaviour, seed: 1);
@@ -28,11 +28,11 @@ internal static class Withholders
         if (sent < MinCommands)
             throw new InvariantBrokenException("Service", $"{sent} commands in 5 s");
         var blocks = arena.Cluster.Replicas[0].Committed;
-        // Without a takeover the leader would be suspended too, as a slow one, but only after several turns.
-        if (blocks.TakeWhile(block => block.Suspensions.All(one => one.Replica.Index != ByzantineReplica)).Count() >= suspendedWithin)
-            throw new InvariantBrokenException("Service", $"the Byzantine leader is not suspended within {suspendedWithin} blocks");
-        var libels = blocks.Count(block => block.Suspensions.Any(suspension => suspension.Until >= block.View && suspension.Replica.Index != ByzantineReplica));
+        // Without a takeover the leader would be excluded too, as a slow one, but only after several turns.
+        if (blocks.TakeWhile(block => block.Exclusions.All(one => one.Replica.Index != ByzantineReplica)).Count() >= excludedWithin)
+            throw new InvariantBrokenException("Service", $"the Byzantine leader is not excluded within {excludedWithin} blocks");
+        var libels = blocks.Count(block => block.Exclusions.Any(exclusion => exclusion.Until >= block.View && exclusion.Replica.Index != ByzantineReplica));
         if (libels > blocks.Count / 10)
-            throw new InvariantBrokenException("Service", $"{libels} of {blocks.Count} blocks suspend an honest replica");
+            throw new InvariantBrokenException("Service", $"{libels} of {blocks.Count} blocks exclude an honest replica");
     }
 }

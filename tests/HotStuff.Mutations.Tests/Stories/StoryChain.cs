@@ -88,17 +88,17 @@ internal sealed class StoryChain
         };
     }
 
-    private Block Child(Moment parent, View view, CommandSegment[] batches) => Block.Create(
+    private Block Child(Moment parent, View view, CommandBatch[] batches) => Block.Create(
         Id, parent.Last.Epoch, view, parent.Last.Height.Next, DateTimeOffset.UnixEpoch.AddDays(parent.Last.Height.Next.Number), default,
         parent.Certificate, batches, [], true);
 
-    private CommandSegment Revocation(EpochConfiguration epoch)
+    private CommandBatch Revocation(EpochConfiguration epoch)
     {
         using ClientKey authority = new(Signatures.Ed25519Keys.Import(_authority)), thief = new(Signatures.Ed25519Keys.Import(new byte[32]));
         using var session = ClientSigner.CreateIn(epoch, Height.Genesis);
         var (key, until) = (authority.PublicKey, DateTimeOffset.UnixEpoch.AddYears(1));
         var grant = ClientGrant.Create(Id, key.Span, key.Span, "admin", ClientRights.Administer, "", until, bytes => authority.Sign(bytes));
-        return CommandSegment.Create(
+        return CommandBatch.Create(
             Id, session, 1, new Height(1000),
             [RightsCommand.UseGrant(Id, session.Client, grant, bytes => authority.Sign(bytes)), RightsCommand.Revoke(thief.PublicKey.Span)]);
     }

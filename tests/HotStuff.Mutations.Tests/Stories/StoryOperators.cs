@@ -48,7 +48,7 @@ internal sealed class StoryOperators(StoryChain chain)
             if (Plan(drafter, from, further) is not { } carried)
                 continue;
             var draft = _drafts.Remember(
-                (from, string.Concat(carried.Describe()), decision), _ => carried.Draft(decision, new MemberChanges().Make(from.Epochs.Latest), new(), []));
+                (from, string.Concat(carried.Describe()), decision), _ => carried.Draft(decision, new ValidatorChanges().Make(from.Epochs.Latest), new(), []));
             var next = draft.Configuration;
             var isRevoked = from.HasRevocation || !next.Limits.Revoked.All.IsEmpty;
             Check(isRevoked || further?.HasRevocation != true, "StaysRevoked", () => $"{from} revives the client key that {further} has revoked");

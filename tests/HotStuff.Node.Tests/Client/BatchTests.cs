@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using HotStuff.Client.Tests.Support;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -38,24 +38,24 @@ public abstract class BatchTests(bool isSigned)
     }
 
     [Fact]
-    public async Task Commands_submitted_together_go_out_in_full_segments()
+    public async Task Commands_submitted_together_go_out_in_full_batches()
     {
         await using var cluster = await StartAsync();
         await using var client = await cluster.ConnectToAllAsync(options => options with { MaxBatchCommands = 100 });
 
         await client.SubmitManyAsync(Commands(0, 250), new Sink()).AsTask().Soon();
-        await Eventually.Holds(() => cluster.Replicas.Sum(replica => replica.Received.Count) == 3, "three segments");
+        await Eventually.Holds(() => cluster.Replicas.Sum(replica => replica.Received.Count) == 3, "three batches");
 
-        var segments = cluster.Replicas.SelectMany(replica => replica.Received).OrderBy(segment => segment.FirstSequence);
-        Assert.Equal([(1, 100), (101, 100), (201, 50)], segments.Select(segment => ((int)segment.FirstSequence, segment.Count)));
+        var batches = cluster.Replicas.SelectMany(replica => replica.Received).OrderBy(batch => batch.FirstSequence);
+        Assert.Equal([(1, 100), (101, 100), (201, 50)], batches.Select(batch => ((int)batch.FirstSequence, batch.Count)));
         Assert.Equal(3, cluster.Replicas.Count(replica => replica.Received.Count == 1));
     }
 
     [Fact]
-    public async Task Segments_respect_the_bytes_that_replicas_allow()
+    public async Task Batches_respect_the_bytes_that_replicas_allow()
     {
         await using var cluster = await StartAsync(
-            limits: ChainOptions.Default.Limits with { MaxCommandBytes = 500 }, configure: options => options with { MaxSegmentBytes = 1_000 });
+            limits: ChainOptions.Default.Limits with { MaxCommandBytes = 500 }, configure: options => options with { MaxBatchBytes = 1_000 });
         await using var client = await cluster.ConnectToAllAsync();
         var sink = new Sink();
         var commands = Enumerable.Range(0, 50).Select(_ => (ReadOnlyMemory<byte>)new byte[400]).ToArray();
@@ -63,7 +63,7 @@ public abstract class BatchTests(bool isSigned)
         await client.SubmitManyAsync(commands, sink).AsTask().Soon();
         await Eventually.Holds(() => sink.Outcomes.Count == 50, "all outcomes");
 
-        Assert.All(cluster.Replicas.SelectMany(replica => replica.Received), segment => Assert.InRange(segment.Encoded.Length, 1, 1_000));
+        Assert.All(cluster.Replicas.SelectMany(replica => replica.Received), batch => Assert.InRange(batch.Encoded.Length, 1, 1_000));
         Assert.Equal(0, client.Statistics.Rejections);
     }
 
@@ -79,8 +79,8 @@ public abstract class BatchTests(bool isSigned)
         await Eventually.Holds(() => Received(cluster) == 10, "as many as allowed");
         Assert.False(submitted.IsCompleted);
 
-        foreach (var segment in cluster.Replicas.SelectMany(replica => replica.Received).ToArray())
-            cluster.Execute(segment);
+        foreach (var batch in cluster.Replicas.SelectMany(replica => replica.Received).ToArray())
+            cluster.Execute(batch);
         await Eventually.Holds(() => Received(cluster) == 20, "as many again");
         Assert.False(submitted.IsCompleted);
     }
@@ -115,7 +115,7 @@ public abstract class BatchTests(bool isSigned)
         Assert.Equal(2_000, await loop.Done.Soon());
     }
 
-    private static int Received(FakeCluster cluster) => cluster.Replicas.Sum(replica => replica.Received.Sum(segment => segment.Count));
+    private static int Received(FakeCluster cluster) => cluster.Replicas.Sum(replica => replica.Received.Sum(batch => batch.Count));
 
     private static ReadOnlyMemory<byte>[] Commands(int first, int count) => Enumerable.Range(first, count)
         .Select(i =>

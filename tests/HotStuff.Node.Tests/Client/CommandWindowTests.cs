@@ -55,7 +55,7 @@ public sealed class CommandWindowTests
         var deliveries = new Deliveries();
 
         window.Vote(0, Results.Of(Client, 1, CommandStatus.Executed), deliveries);
-        window.Vote(0, Results.Of(Client, CommandSegment.MaxSequence, CommandStatus.Executed), deliveries);
+        window.Vote(0, Results.Of(Client, CommandBatch.MaxSequence, CommandStatus.Executed), deliveries);
 
         deliveries.Flush(new Lock());
         Assert.Empty(sink.Outcomes);
@@ -70,10 +70,10 @@ public sealed class CommandWindowTests
         var deliveries = new Deliveries();
         foreach (var count in new[] { 3, 10, 1_000 })
         {
-            var segment = Send(window, sink, count);
+            var batch = Send(window, sink, count);
             for (var i = count - 1; i >= 0; i--)
-                window.Vote(0, Results.Of(Client, segment.FirstSequence + i, CommandStatus.Executed), deliveries);
-            Assert.Equal(0, segment.Undecided);
+                window.Vote(0, Results.Of(Client, batch.FirstSequence + i, CommandStatus.Executed), deliveries);
+            Assert.Equal(0, batch.Undecided);
         }
 
         deliveries.Flush(new Lock());
@@ -88,11 +88,11 @@ public sealed class CommandWindowTests
         var deliveries = new Deliveries();
         for (var round = 0; round < 100; round++)
         {
-            var segment = Send(window, sink, 3);
+            var batch = Send(window, sink, 3);
             Assert.Equal(0, window.Room);
             for (var i = 2; i >= 0; i--)
-                window.Vote(0, Results.Of(Client, segment.FirstSequence + i, CommandStatus.Executed), deliveries);
-            Assert.Equal(0, segment.Undecided);
+                window.Vote(0, Results.Of(Client, batch.FirstSequence + i, CommandStatus.Executed), deliveries);
+            Assert.Equal(0, batch.Undecided);
         }
 
         deliveries.Flush(new Lock());
@@ -106,13 +106,13 @@ public sealed class CommandWindowTests
     {
         var window = new CommandWindow(Capacity, 2) { Replicas = 4 };
         var caller = new TaskCompletionSource<CommandResult>();
-        var segment = new PendingSegment(window.Add(caller, 0, 0), 1, new Submit(), 0);
-        window.Attach(segment);
+        var batch = new OutstandingBatch(window.Add(caller, 0, 0), 1, new Submit(), 0);
+        window.Attach(batch);
 
         for (var replica = 0; replica < answers; replica++)
             window.Vote(replica, Results.Of(Client, 1, CommandStatus.Executed, (byte)replica), new Deliveries());
         Assert.Equal(answers == 4, caller.Task.IsFaulted);
-        window.Fail(segment, ClientFailure.TimedOut, isFinal: false, new Deliveries());
+        window.Fail(batch, ClientFailure.TimedOut, isFinal: false, new Deliveries());
 
         Assert.Contains($"gave {answers} different results", caller.Task.Exception!.InnerException!.Message, StringComparison.Ordinal);
     }
@@ -121,24 +121,24 @@ public sealed class CommandWindowTests
     public void A_read_with_differing_results_leaves_the_window_at_its_retry()
     {
         var window = new CommandWindow(Capacity, 2) { Replicas = 4 };
-        var segment = new PendingSegment(window.Add(new TaskCompletionSource<CommandResult>(), 0, 0), 1, new Submit(), 0);
-        window.Attach(segment);
+        var batch = new OutstandingBatch(window.Add(new TaskCompletionSource<CommandResult>(), 0, 0), 1, new Submit(), 0);
+        window.Attach(batch);
 
         for (var replica = 0; replica < 4; replica++)
             window.Vote(replica, Results.Of(Client, 1, CommandStatus.Executed, (byte)replica), new Deliveries());
         for (var replica = 0; replica < 2; replica++)
             window.Vote(replica, Results.Of(Client, 1, CommandStatus.ResultForgotten), new Deliveries());
 
-        Assert.Equal(0, segment.Undecided);
+        Assert.Equal(0, batch.Undecided);
     }
 
-    private static PendingSegment Send(CommandWindow window, IResultSink sink, int count)
+    private static OutstandingBatch Send(CommandWindow window, IResultSink sink, int count)
     {
         var first = window.Next;
         for (var i = 0; i < count; i++)
             window.Add(sink, tag: 0, index: i);
-        var segment = new PendingSegment(first, count, new Submit(), 0);
-        window.Attach(segment);
-        return segment;
+        var batch = new OutstandingBatch(first, count, new Submit(), 0);
+        window.Attach(batch);
+        return batch;
     }
 }

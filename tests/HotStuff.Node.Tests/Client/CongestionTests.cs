@@ -21,16 +21,16 @@ public sealed class CongestionTests
 
         _ = client.SubmitManyAsync(Commands(100), new Sink()).AsTask();
         _time.Advance(2 * Second);
-        Assert.Equal((3, 0), (client.Statistics.SegmentsSent, client.Statistics.Resends));
+        Assert.Equal((3, 0), (client.Statistics.BatchesSent, client.Statistics.Resends));
 
         _time.Advance(Second);
-        Assert.Equal((3, 3), (client.Statistics.SegmentsSent, client.Statistics.Resends));
+        Assert.Equal((3, 3), (client.Statistics.BatchesSent, client.Statistics.Resends));
     }
 
     [Fact]
     public async Task A_gateway_that_drops_a_whole_window_does_not_hold_up_other_commands_until_the_retry()
     {
-        await using var cluster = await FakeCluster.StartAsync(configure: options => options with { MaxSegmentBytes = 255 * 1024 });
+        await using var cluster = await FakeCluster.StartAsync(configure: options => options with { MaxBatchBytes = 255 * 1024 });
         cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, batch) =>
         {
             if (batch.FirstSequence > 1)

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using HotStuff.Client.Tests.Support;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -87,7 +87,7 @@ public abstract class ConnectTests(bool isSigned)
         Assert.Equal(100, (await client.SubmitAsync(new byte[100]).Soon()).Result.Length);
         var failure = await Assert.ThrowsAsync<HotStuffClientException>(() => client.SubmitAsync(new byte[101]).AsTask());
         Assert.Equal(ClientFailure.CommandTooLarge, failure.Reason);
-        Assert.Equal(1, client.Statistics.SegmentsSent);
+        Assert.Equal(1, client.Statistics.BatchesSent);
     }
 
     [Fact]

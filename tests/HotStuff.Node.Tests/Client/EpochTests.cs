@@ -23,13 +23,13 @@ public abstract class EpochTests(bool isSigned)
         cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
         var submitted = client.SubmitAsync(Command).AsTask();
         await Eventually.Holds(() => cluster.Replicas.Sum(replica => replica.Received.Count) == 1, "the command");
-        var segment = cluster.Replicas.SelectMany(replica => replica.Received).Single();
+        var batch = cluster.Replicas.SelectMany(replica => replica.Received).Single();
         var next = await cluster.NextAsync(EpochChain.Of(cluster.Genesis), [0, 1, 2, 4]);
 
-        cluster[0].Execute(segment);
+        cluster[0].Execute(batch);
         await Eventually.Holds(() => client.Statistics.RepliesCounted == 1, "a vote in epoch 0");
         cluster[1].Enter(next);
-        cluster[1].Execute(segment);
+        cluster[1].Execute(batch);
         await Eventually.Holds(() => cluster[4].Listener.Connections == 1, "a connection to the new replica");
         Assert.False(submitted.IsCompleted);
 
@@ -52,7 +52,7 @@ public abstract class EpochTests(bool isSigned)
         var large = new byte[8_000];
         var submitted = client.SubmitAsync(large).AsTask();
         await Eventually.Holds(() => cluster.Replicas.Sum(replica => replica.Received.Count) == 1, "the command");
-        var segment = cluster.Replicas.SelectMany(replica => replica.Received).Single();
+        var batch = cluster.Replicas.SelectMany(replica => replica.Received).Single();
         var next = await cluster.NextAsync(EpochChain.Of(cluster.Genesis), [0, 1, 2, 3, 4]);
         cluster[4].OnSubmitted = (_, _) => { };
 
@@ -61,7 +61,7 @@ public abstract class EpochTests(bool isSigned)
 
         // Only the first gateway disseminates the batch.
         await Eventually.Holds(() => cluster.Replicas.Sum(replica => replica.Received.Count - replica.Retries.Count) == 1, "one gateway");
-        cluster.Execute(segment);
+        cluster.Execute(batch);
         Assert.Equal(large, (await submitted.Soon()).Result.ToArray());
     }
 

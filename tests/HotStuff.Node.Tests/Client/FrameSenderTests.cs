@@ -84,7 +84,7 @@ public class FrameSenderTests
         // Sizes around that of a piece make pieces end inside headers, too.
         foreach (var size in Enumerable.Range((128 * 1024) - 16, 16).Concat([0, 1, 1_000_000, 0]))
         {
-            var message = new Submit { Segment = ByteString.CopyFrom([.. Enumerable.Range(size, size).Select(i => (byte)i)]) };
+            var message = new Submit { Batch = ByteString.CopyFrom([.. Enumerable.Range(size, size).Select(i => (byte)i)]) };
             Assert.True(sender.TrySend(FrameType.Submit, message));
             Frame.Write(expected, FrameType.Submit, message, message.CalculateSize());
         }

@@ -54,7 +54,7 @@ public sealed class FrameTests
         byte[] stream =
         [
             .. RawClient.Encode(FrameType.StatusRequest, new StatusRequest()),
-            .. RawClient.Encode(FrameType.Submit, new Submit { Segment = ByteString.CopyFrom(client.Segment(1, [7, 8]).Encoded.Span) }),
+            .. RawClient.Encode(FrameType.Submit, new Submit { Batch = ByteString.CopyFrom(client.Batch(1, [7, 8]).Encoded.Span) }),
         ];
 
         foreach (var one in stream)
@@ -62,7 +62,7 @@ public sealed class FrameTests
 
         Assert.Equal(FrameType.StatusReply, (await client.ReceiveAsync())?.Type);
         Assert.Equal(FrameType.Replies, (await client.ReceiveAsync())?.Type);
-        Assert.Equal(client.Segment(1, [7, 8]).Encoded.ToArray(), cluster[0].Received.Single().Encoded.ToArray());
+        Assert.Equal(client.Batch(1, [7, 8]).Encoded.ToArray(), cluster[0].Received.Single().Encoded.ToArray());
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class FrameTests
                 _ = Frame.TryParse(Parsers.Hello, message, out _);
                 _ = Frame.TryParse(Parsers.Submit, message, out _);
                 if (Frame.TryParse(Parsers.Replies, message, out var replies))
-                    Assert.All(replies.Segments, segment => WireValues.Results(new ClientId(1), segment));
+                    Assert.All(replies.Batches, batch => WireValues.Results(new ClientId(1), batch));
                 if (Frame.TryParse(Parsers.StatusReply, message, out var status))
                     WireValues.Status(new ReplicaId(0), status);
                 Assert.True(message.Length < 100);

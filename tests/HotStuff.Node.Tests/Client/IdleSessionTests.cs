@@ -19,10 +19,10 @@ public sealed class IdleSessionTests
         await using var cluster = await StartAsync();
         var table = new ClientTable(cluster.Genesis.Limits);
         var machine = new KeyValueStore();
-        cluster.Replicas.ForEach(replica => replica.OnExecuted = segment =>
+        cluster.Replicas.ForEach(replica => replica.OnExecuted = batch =>
         {
             lock (table)
-                return table.Execute(segment, machine, replica.Height);
+                return table.Execute(batch, machine, replica.Height);
         });
         await using var client = await ConnectAsync(cluster);
 
@@ -177,9 +177,9 @@ public sealed class IdleSessionTests
     {
         var height = cluster[0].Height;
         using var signer = ClientSigner.Create(cluster.Genesis.ChainId, new Height(height.Number - 1));
-        table.Execute(CommandSegment.Create(signer.Client, 1, [ReadOnlyMemory<byte>.Empty]), machine, height);
+        table.Execute(CommandBatch.Create(signer.Client, 1, [ReadOnlyMemory<byte>.Empty]), machine, height);
     }
 
     private static HashSet<ClientId> Sessions(FakeCluster cluster) =>
-        [.. cluster.Replicas.SelectMany(replica => replica.Received).Select(segment => segment.Client)];
+        [.. cluster.Replicas.SelectMany(replica => replica.Received).Select(batch => batch.Client)];
 }

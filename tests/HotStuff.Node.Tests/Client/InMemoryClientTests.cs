@@ -64,7 +64,7 @@ public sealed class InMemoryClientTests
         await FailsAsync(ClientFailure.CommandTooLarge, () => client.SubmitAsync(new byte[11]).AsTask());
         await FailsAsync(ClientFailure.CommandTooLarge, () => client.SubmitManyAsync(commands, sink).AsTask());
 
-        Assert.Equal(0, client.Statistics.SegmentsSent);
+        Assert.Equal(0, client.Statistics.BatchesSent);
         Assert.Empty(sink.Outcomes);
     }
 

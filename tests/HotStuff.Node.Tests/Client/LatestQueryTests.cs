@@ -4,7 +4,7 @@ using Google.Protobuf;
 using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;
 using HotStuff.Cluster;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 
 namespace HotStuff.Client.Tests;
@@ -175,7 +175,7 @@ public sealed class LatestQueryTests
     public async Task A_new_session_reads_before_its_first_command()
     {
         await using var cluster = await StartAsync();
-        cluster.Replicas.ForEach(replica => replica.OnExecuted = segment => Results.Of(segment, StateMachine.CommandStatus.SessionExpired));
+        cluster.Replicas.ForEach(replica => replica.OnExecuted = batch => Results.Of(batch, StateMachine.CommandStatus.SessionExpired));
         await using var client = await cluster.ConnectToAllAsync();
         await Assert.ThrowsAsync<HotStuffClientException>(() => client.SubmitAsync(Query).Soon());
         // This takes the lock under which the session is replaced.

@@ -69,11 +69,11 @@ public class LingerTests
 
         for (var i = 0; i < 12; i++)
         {
-            Assert.Equal(1, client.Statistics.SegmentsSent);
+            Assert.Equal(1, client.Statistics.BatchesSent);
             _ = client.SubmitAsync(new byte[1]).AsTask();
         }
 
-        await Eventually.Holds(() => client.Statistics.SegmentsSent == 2, "the second batch");
+        await Eventually.Holds(() => client.Statistics.BatchesSent == 2, "the second batch");
     }
 
     [Fact]
@@ -87,12 +87,12 @@ public class LingerTests
             for (var i = 0; i < 2; i++)
             {
                 _ = client.SubmitAsync(new byte[1]).AsTask();
-                Assert.Equal(sent, client.Statistics.SegmentsSent);
+                Assert.Equal(sent, client.Statistics.BatchesSent);
                 _time.Advance(Latency / 4);
             }
         }
 
-        Assert.Equal(3, client.Statistics.SegmentsSent);
+        Assert.Equal(3, client.Statistics.BatchesSent);
     }
 
     /// <summary>Returns a client whose first batch has just been answered. Later batches get no answer.</summary>

@@ -35,8 +35,8 @@ public sealed class MayHaveRunTests
     internal async Task A_command_that_all_reject_may_still_run_because_a_faulty_gateway_can_keep_it(RejectReason reason)
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
-        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (connection, segment) =>
-            connection.TrySendRejected(segment, reason, "no", TimeSpan.Zero));
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (connection, batch) =>
+            connection.TrySendRejected(batch, reason, "no", TimeSpan.Zero));
         await using var client = await cluster.ConnectToAllAsync();
 
         Assert.True((await FailureOf(client.SubmitAsync(Command).AsTask())).MayHaveRun);
@@ -77,8 +77,8 @@ public sealed class MayHaveRunTests
     public async Task A_read_whose_retry_is_denied_has_run_before()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
-        cluster.Replicas.ForEach(replica => replica.OnExecuted = segment =>
-            Results.Of(segment, segment.FirstSequence == 1 ? CommandStatus.ResultForgotten : CommandStatus.Denied));
+        cluster.Replicas.ForEach(replica => replica.OnExecuted = batch =>
+            Results.Of(batch, batch.FirstSequence == 1 ? CommandStatus.ResultForgotten : CommandStatus.Denied));
         await using var client = await cluster.ConnectToAllAsync();
 
         var failure = await FailureOf(client.ReadAsync(Command));

@@ -1,5 +1,5 @@
 using HotStuff.ClientProtocol;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 
 namespace HotStuff.Client.Tests;
 

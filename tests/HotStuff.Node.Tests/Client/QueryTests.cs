@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using HotStuff.Client.Tests.Support;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 

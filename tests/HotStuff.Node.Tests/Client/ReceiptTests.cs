@@ -48,24 +48,24 @@ public sealed class ReceiptTests
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
         await using var client = await cluster.ConnectToAllAsync();
-        var segments = new List<CommandSegment>();
+        var batches = new List<CommandBatch>();
         var both = new TaskCompletionSource();
-        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, segment) =>
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, batch) =>
         {
-            lock (segments)
+            lock (batches)
             {
-                segments.Add(segment);
-                if (segments.Count == 2)
+                batches.Add(batch);
+                if (batches.Count == 2)
                     both.SetResult();
             }
         });
         var first = client.SubmitAsync("secret"u8.ToArray()).AsTask();
-        await Eventually.Holds(() => segments.Count == 1, "the first command");
+        await Eventually.Holds(() => batches.Count == 1, "the first command");
         var wanted = client.SubmitWithReceiptAsync(Command);
         await both.Task.Soon();
 
         foreach (var replica in cluster.Replicas)
-            replica.Reply(client.ClientId, [.. segments.Select(segment => Results.Of(segment, command => command, new Height(3)))]);
+            replica.Reply(client.ClientId, [.. batches.Select(batch => Results.Of(batch, command => command, new Height(3)))]);
 
         var proven = await wanted.Soon();
         await first.Soon();
@@ -102,8 +102,8 @@ public sealed class ReceiptTests
         cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
         var submitted = client.SubmitWithReceiptAsync(Command);
         await Eventually.Holds(() => cluster.Replicas.Sum(replica => replica.Received.Count) == 1, "the command");
-        var segment = cluster.Replicas.SelectMany(replica => replica.Received).Single();
-        cluster[0].Execute(segment);
+        var batch = cluster.Replicas.SelectMany(replica => replica.Received).Single();
+        cluster[0].Execute(batch);
         await Eventually.Holds(() => client.Statistics.RepliesCounted == 1, "a signature in epoch 0");
 
         var next = await cluster.NextAsync(EpochChain.Of(cluster.Genesis), [0, 1, 2, 3]);
@@ -128,7 +128,7 @@ public sealed class ReceiptTests
         await using var client = await cluster.ConnectToAllAsync();
         var proven = await client.SubmitWithReceiptAsync(Command).Soon();
         var json = proven.Receipt.ToJson();
-        var silent = cluster.Genesis.Committee.Members.Except(proven.Signers).First();
+        var silent = cluster.Genesis.Committee.Validators.Except(proven.Signers).First();
 
         Refused(other.Genesis, json, "it belongs to chain");
         Refused(cluster.Genesis, Changed(json, file => file["command"] = Hex("put a 2")), "did not sign this");
@@ -223,13 +223,13 @@ public sealed class ReceiptTests
         await using var client = await cluster.ConnectToAllAsync();
         var wanted = client.SubmitWithReceiptAsync(Command);
         await Eventually.Holds(() => cluster.Replicas.Sum(replica => replica.Received.Count) == 1, "the command");
-        var segment = cluster.Replicas.SelectMany(replica => replica.Received).Single();
-        var honest = Results.Of(segment, command => command, new Height(3));
+        var batch = cluster.Replicas.SelectMany(replica => replica.Received).Single();
+        var honest = Results.Of(batch, command => command, new Height(3));
 
         // A batch that never existed, with the right result in it: it counts as a result, but could not be verified in a receipt.
-        cluster[0].Reply(client.ClientId, SegmentResults.TryRead(
+        cluster[0].Reply(client.ClientId, BatchResults.TryRead(
             client.ClientId, 1, 2, (byte[])[0, 7, .. Command, 0, 0], honest.Execution)!);
-        cluster[1].Reply(client.ClientId, Results.Of(segment, _ => "no"u8.ToArray(), new Height(3)));
+        cluster[1].Reply(client.ClientId, Results.Of(batch, _ => "no"u8.ToArray(), new Height(3)));
         cluster[2].Reply(client.ClientId, honest);
         await Eventually.Holds(() => client.Statistics.RepliesCounted >= 2, "the replies");
         Assert.False(wanted.IsCompleted);

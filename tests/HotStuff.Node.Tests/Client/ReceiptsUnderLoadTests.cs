@@ -110,7 +110,7 @@ public sealed class ReceiptsUnderLoadTests
         Assert.NotEqual(tree.PathOf(1).Single(), guessed.PathOf(1).Single());
         Assert.NotEqual(tree.PlaceOf(1).Salt, tree.PlaceOf(2).Salt);
 
-        static ReceiptTree TreeOf(CommandSegment batch) => new(batch, Echoed(batch));
+        static ReceiptTree TreeOf(CommandBatch batch) => new(batch, Echoed(batch));
     }
 
     [Fact]
@@ -119,7 +119,7 @@ public sealed class ReceiptsUnderLoadTests
         using var signer = ClientSigner.Create(default, Height.Genesis);
         var (table, store) = (new ClientTable(ChainOptions.Default.Limits with { SignedCommands = true }), new KeyValueStore());
         var (batch, shifted) = (PutAndGet(signer, 1), PutAndGet(signer, 2));
-        var other = CommandSegment.Create(default, signer, 1, batch.ValidUntil, ["x"u8.ToArray(), "y"u8.ToArray()]);
+        var other = CommandBatch.Create(default, signer, 1, batch.ValidUntil, ["x"u8.ToArray(), "y"u8.ToArray()]);
 
         Assert.Same(batch, table.Execute(batch, store, At).MarkedBatch);
         Assert.Null(table.Execute(shifted, store, At).MarkedBatch);
@@ -142,13 +142,13 @@ public sealed class ReceiptsUnderLoadTests
         Assert.All(received, batch => Assert.Equal(batch.FirstSequence == proven.Sequence, ReceiptMark.IsOn(batch)));
     }
 
-    private static SegmentResults Echoed(CommandSegment batch) => Results.Of(batch, command => command, At);
+    private static BatchResults Echoed(CommandBatch batch) => Results.Of(batch, command => command, At);
 
-    private static CommandSegment PutAndGet(ClientSigner signer, long first) =>
-        CommandSegment.Create(default, signer, first, ReceiptMark.ValidUntil(100, isMarked: true), ["put"u8.ToArray(), "get"u8.ToArray()]);
+    private static CommandBatch PutAndGet(ClientSigner signer, long first) =>
+        CommandBatch.Create(default, signer, first, ReceiptMark.ValidUntil(100, isMarked: true), ["put"u8.ToArray(), "get"u8.ToArray()]);
 
     /// <summary>Queues commands behind a full window, so that they leave together. The replicas do not answer them.</summary>
-    private static async Task<(List<Task<ProvenCommand>> Wanted, List<CommandSegment> Batches)> SubmitTogetherAsync(
+    private static async Task<(List<Task<ProvenCommand>> Wanted, List<CommandBatch> Batches)> SubmitTogetherAsync(
         FakeCluster cluster, HotStuffClient client, int window)
     {
         var received = cluster.Replicas.SelectMany(replica => replica.Received).OrderBy(batch => batch.FirstSequence);

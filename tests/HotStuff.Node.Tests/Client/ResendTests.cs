@@ -1,5 +1,5 @@
 using HotStuff.Client.Tests.Support;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 
 namespace HotStuff.Client.Tests;
@@ -105,10 +105,10 @@ public abstract class ResendTests(bool isSigned)
         Assert.Single(cluster[2].Received);
 
         // Only two answer, so the result shows that the client has heard the gateway.
-        cluster[3].OnSubmitted = (_, segment) =>
+        cluster[3].OnSubmitted = (_, batch) =>
         {
             cluster[2].Replies = true;
-            cluster.Replicas[2..].ForEach(replica => replica.Execute(segment));
+            cluster.Replicas[2..].ForEach(replica => replica.Execute(batch));
         };
         await client.SubmitAsync(Command).Soon();
         time.Advance(ResendAfter / 4);
@@ -147,7 +147,7 @@ public abstract class ResendTests(bool isSigned)
         cluster[0].OnSubmitted = (_, _) => { };
         var delayed = await SubmitUntilAsync(cluster[0], client);
         time.Advance(ResendAfter / 10);
-        cluster[0].OnSubmitted = (_, segment) => cluster.Execute(segment);
+        cluster[0].OnSubmitted = (_, batch) => cluster.Execute(batch);
 
         for (var i = 0; i < 8; i++)
         {
@@ -185,8 +185,8 @@ public abstract class ResendTests(bool isSigned)
         var time = new ManualTime();
         await using var cluster = await StartAsync();
         var rejecting = new TaskCompletionSource<Action>();
-        cluster[1].OnSubmitted = (connection, segment) =>
-            rejecting.SetResult(() => connection.TrySendRejected(segment, RejectReason.Overloaded, "busy", TimeSpan.FromHours(1)));
+        cluster[1].OnSubmitted = (connection, batch) =>
+            rejecting.SetResult(() => connection.TrySendRejected(batch, RejectReason.Overloaded, "busy", TimeSpan.FromHours(1)));
         await using var client = await ConnectAsync(cluster, time, preferred: 1);
         var submitted = client.SubmitAsync(Command).AsTask();
         var reject = await rejecting.Task.Soon();
@@ -221,7 +221,7 @@ public abstract class ResendTests(bool isSigned)
 
         Assert.Equal(cluster[2].Received.Count(IsLarge), client.Statistics.Resends);
 
-        static bool IsLarge(CommandSegment batch) => batch.FirstSequence > 1;
+        static bool IsLarge(CommandBatch batch) => batch.FirstSequence > 1;
     }
 
     [Fact]
@@ -233,7 +233,7 @@ public abstract class ResendTests(bool isSigned)
         await using var client = await cluster.ConnectToAllAsync(
             options => options with { TimeProvider = time, ResendAfter = TimeSpan.MaxValue });
         _ = client.SubmitAsync(Command).AsTask();
-        await Eventually.Holds(() => client.Statistics.SegmentsSent == 1, "the command");
+        await Eventually.Holds(() => client.Statistics.BatchesSent == 1, "the command");
 
         time.Advance(TimeSpan.FromSeconds(5));
 
@@ -275,8 +275,8 @@ public abstract class ResendTests(bool isSigned)
         time.Advance(ResendAfter * 10);
         await Eventually.Holds(() => cluster.Replicas.All(replica => replica.Received.Count > 0), "the command at all replicas");
 
-        var segments = cluster.Replicas.SelectMany(replica => replica.Received).ToArray();
-        Assert.All(segments, segment => Assert.Equal(segments[0].Encoded.ToArray(), segment.Encoded.ToArray()));
+        var batches = cluster.Replicas.SelectMany(replica => replica.Received).ToArray();
+        Assert.All(batches, batch => Assert.Equal(batches[0].Encoded.ToArray(), batch.Encoded.ToArray()));
     }
 
     [Fact]
@@ -284,8 +284,8 @@ public abstract class ResendTests(bool isSigned)
     {
         var time = new ManualTime();
         await using var cluster = await StartAsync();
-        cluster[1].OnSubmitted = (connection, segment) =>
-            connection.TrySendRejected(segment, RejectReason.Overloaded, "busy", TimeSpan.FromMilliseconds(300));
+        cluster[1].OnSubmitted = (connection, batch) =>
+            connection.TrySendRejected(batch, RejectReason.Overloaded, "busy", TimeSpan.FromMilliseconds(300));
         await using var client = await ConnectAsync(cluster, time, preferred: 1);
 
         var submitted = client.SubmitAsync(Command).AsTask();
@@ -304,8 +304,8 @@ public abstract class ResendTests(bool isSigned)
     {
         var time = new ManualTime();
         await using var cluster = await StartAsync();
-        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (connection, segment) =>
-            connection.TrySendRejected(segment, RejectReason.Overloaded, "busy", TimeSpan.FromMilliseconds(100)));
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (connection, batch) =>
+            connection.TrySendRejected(batch, RejectReason.Overloaded, "busy", TimeSpan.FromMilliseconds(100)));
         await using var client = await ConnectAsync(cluster, time, preferred: 1);
 
         var submitted = client.SubmitAsync(Command).AsTask();
@@ -333,7 +333,7 @@ public abstract class ResendTests(bool isSigned)
         time.Advance(ResendAfter * 8);
         Assert.True(client.Statistics.Resends > before, "the first command was not sent again");
 
-        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, segment) => cluster.Execute(segment));
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, batch) => cluster.Execute(batch));
         Assert.Equal(2, (await client.SubmitAsync(Command).Soon()).Sequence);
     }
 
@@ -410,11 +410,11 @@ public abstract class ResendTests(bool isSigned)
         cluster.Replicas.ForEach(Refuse);
         Assert.Equal(ClientFailure.SessionExpired, (await FailureOf(client.SubmitAsync(Command).AsTask())).Reason);
         // The sequence numbers now have a gap. Only a client that signs its commands can continue with a new session.
-        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, segment) => cluster.Execute(segment));
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, batch) => cluster.Execute(batch));
         Assert.Equal(isSigned, await Record.ExceptionAsync(() => client.SubmitAsync(Command).Soon()) is null);
 
-        static void Refuse(FakeReplica replica) => replica.OnSubmitted = (connection, segment) =>
-            connection.TrySendRejected(segment, RejectReason.TooLarge, "too large", TimeSpan.Zero);
+        static void Refuse(FakeReplica replica) => replica.OnSubmitted = (connection, batch) =>
+            connection.TrySendRejected(batch, RejectReason.TooLarge, "too large", TimeSpan.Zero);
     }
 
     private static async Task<HotStuffClient> ConnectAsync(FakeCluster cluster, TimeProvider time, int preferred)

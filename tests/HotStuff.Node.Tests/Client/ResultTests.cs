@@ -1,6 +1,6 @@
 using System.Text;
 using HotStuff.Client.Tests.Support;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 
 namespace HotStuff.Client.Tests;
@@ -40,13 +40,13 @@ public abstract class ResultTests(bool isSigned)
         Assert.False(submitted.IsCompleted);
 
         // A second reply from the same replica does not count; one from another replica does.
-        var segment = cluster.Replicas.Single(replica => replica.Received.Count == 1).Received.Single();
-        cluster[0].Execute(segment);
+        var batch = cluster.Replicas.Single(replica => replica.Received.Count == 1).Received.Single();
+        cluster[0].Execute(batch);
         await Eventually.Holds(() => client.Statistics.RepliesCounted == 2, "the same reply again");
         Assert.False(submitted.IsCompleted);
 
         cluster[1].Replies = true;
-        cluster[1].Execute(segment);
+        cluster[1].Execute(batch);
         Assert.Equal(Command, (await submitted.Soon()).Result.ToArray());
     }
 
@@ -111,13 +111,13 @@ public abstract class ResultTests(bool isSigned)
         cluster.Replicas.ForEach(replica => replica.Replies = false);
         await using var client = await cluster.ConnectToAllAsync();
         var submitted = client.SubmitAsync(Command).AsTask();
-        await Eventually.Holds(() => cluster.Replicas.Any(replica => replica.Received.Count > 0), "the segment");
-        var segment = cluster.Replicas.SelectMany(replica => replica.Received).Single();
-        var forgotten = Results.Of(segment, isSigned ? CommandStatus.SessionExpired : CommandStatus.OutsideWindow);
-        cluster[0].Reply(segment.Client, forgotten);
+        await Eventually.Holds(() => cluster.Replicas.Any(replica => replica.Received.Count > 0), "the batch");
+        var batch = cluster.Replicas.SelectMany(replica => replica.Received).Single();
+        var forgotten = Results.Of(batch, isSigned ? CommandStatus.SessionExpired : CommandStatus.OutsideWindow);
+        cluster[0].Reply(batch.Client, forgotten);
         await Eventually.Holds(() => client.Statistics.RepliesCounted == 1, "what one replica says");
         Assert.False(submitted.IsCompleted);
-        cluster[1].Reply(segment.Client, forgotten);
+        cluster[1].Reply(batch.Client, forgotten);
 
         var failure = await Assert.ThrowsAsync<HotStuffClientException>(() => submitted.Soon());
         Assert.Equal(ClientFailure.SessionExpired, failure.Reason);
@@ -142,7 +142,7 @@ public abstract class ResultTests(bool isSigned)
             Assert.Equal($"re:command {i}", Encoding.ASCII.GetString(results[i].Result.Span));
         }
 
-        Assert.InRange(client.Statistics.SegmentsSent, 10, 5_000);
+        Assert.InRange(client.Statistics.BatchesSent, 10, 5_000);
     }
 
     private Task<FakeCluster> StartAsync(

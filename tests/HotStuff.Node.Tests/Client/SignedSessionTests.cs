@@ -17,12 +17,12 @@ public sealed class SignedSessionTests
         await using var client = await cluster.ConnectToAllAsync();
 
         var submitted = client.SubmitAsync(Command).AsTask();
-        var segment = await ReceivedAsync(cluster);
-        var other = Results.Of(segment, command => command, new Height(9), Digest.Of("another command"u8));
-        cluster[0].Reply(segment.Client, other);
+        var batch = await ReceivedAsync(cluster);
+        var other = Results.Of(batch, command => command, new Height(9), Digest.Of("another command"u8));
+        cluster[0].Reply(batch.Client, other);
         await Eventually.Holds(() => client.Statistics.RepliesCounted == 1, "the first reply");
         Assert.False(submitted.IsCompleted);
-        cluster[3].Reply(segment.Client, other);
+        cluster[3].Reply(batch.Client, other);
 
         Assert.Equal(ClientFailure.OtherCommandExecuted, (await FailureOf(submitted)).Reason);
     }
@@ -35,12 +35,12 @@ public sealed class SignedSessionTests
         await using var client = await cluster.ConnectToAllAsync();
 
         var submitted = client.SubmitAsync(Command).AsTask();
-        var segment = await ReceivedAsync(cluster);
+        var batch = await ReceivedAsync(cluster);
         for (var i = 0; i < 2; i++)
-            cluster[i].Reply(segment.Client, Results.Of(segment, command => command, new Height(9 + i)));
+            cluster[i].Reply(batch.Client, Results.Of(batch, command => command, new Height(9 + i)));
         await Eventually.Holds(() => client.Statistics.RepliesCounted == 2, "two replies");
         Assert.False(submitted.IsCompleted);
-        cluster[2].Reply(segment.Client, Results.Of(segment, command => command, new Height(10)));
+        cluster[2].Reply(batch.Client, Results.Of(batch, command => command, new Height(10)));
 
         Assert.Equal(Command, (await submitted.Soon()).Result.ToArray());
     }
@@ -53,12 +53,12 @@ public sealed class SignedSessionTests
         await using var client = await cluster.ConnectToAllAsync();
 
         var submitted = client.SubmitAsync(Command).AsTask();
-        var segment = await ReceivedAsync(cluster);
-        var (result, forgotten) = (Results.Of(segment, command => command, new Height(9)), Results.Of(segment, CommandStatus.ResultForgotten, default(Digest)));
-        cluster[0].Reply(segment.Client, result);
-        cluster[0].Reply(segment.Client, forgotten);
+        var batch = await ReceivedAsync(cluster);
+        var (result, forgotten) = (Results.Of(batch, command => command, new Height(9)), Results.Of(batch, CommandStatus.ResultForgotten, default(Digest)));
+        cluster[0].Reply(batch.Client, result);
+        cluster[0].Reply(batch.Client, forgotten);
         await Eventually.Holds(() => client.Statistics.RepliesCounted == 2, "two replies");
-        cluster[1].Reply(segment.Client, result);
+        cluster[1].Reply(batch.Client, result);
 
         Assert.Equal(CommandStatus.Executed, (await submitted.Soon()).Status);
     }
@@ -71,11 +71,11 @@ public sealed class SignedSessionTests
         await using var client = await cluster.ConnectToAllAsync();
         var first = client.ClientId;
         var submitted = client.SubmitAsync(Command).AsTask();
-        var segment = await ReceivedAsync(cluster);
+        var batch = await ReceivedAsync(cluster);
         var inFlight = client.SubmitAsync(Command).AsTask();
 
         cluster.Replicas.ForEach(replica => replica.Height = new Height(20));
-        cluster.Replicas.ForEach(replica => replica.Reply(first, Results.Of(segment, CommandStatus.SessionExpired)));
+        cluster.Replicas.ForEach(replica => replica.Reply(first, Results.Of(batch, CommandStatus.SessionExpired)));
         Assert.Equal(ClientFailure.SessionExpired, (await FailureOf(submitted)).Reason);
         Assert.Equal(ClientFailure.SessionExpired, (await FailureOf(inFlight)).Reason);
 
@@ -106,7 +106,7 @@ public sealed class SignedSessionTests
         cluster.Replicas.ForEach(replica => replica.Height = new Height(5_000_000));
 
         Assert.Equal(Command, (await client.SubmitAsync(Command).Soon()).Result.ToArray());
-        Assert.All(cluster.Replicas.SelectMany(replica => replica.Received), segment => Assert.True(segment.ValidUntil > new Height(5_000_000)));
+        Assert.All(cluster.Replicas.SelectMany(replica => replica.Received), batch => Assert.True(batch.ValidUntil > new Height(5_000_000)));
         Assert.Equal(1, client.Statistics.Rejections);
     }
 
@@ -141,12 +141,12 @@ public sealed class SignedSessionTests
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
         var forgetting = 3;
-        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, segment) =>
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, batch) =>
         {
             if (Interlocked.Decrement(ref forgetting) < 0)
-                cluster.Execute(segment);
+                cluster.Execute(batch);
             else
-                cluster.Replicas.ForEach(other => other.Reply(segment.Client, Results.Of(segment, CommandStatus.ResultForgotten, default(Digest))));
+                cluster.Replicas.ForEach(other => other.Reply(batch.Client, Results.Of(batch, CommandStatus.ResultForgotten, default(Digest))));
         });
         await using var client = await cluster.ConnectToAllAsync();
 
@@ -158,12 +158,12 @@ public sealed class SignedSessionTests
     public async Task Reads_whose_combined_results_are_too_long_all_succeed_eventually()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
-        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, segment) =>
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, batch) =>
         {
-            if (segment.Count <= 4)
-                cluster.Execute(segment);
+            if (batch.Count <= 4)
+                cluster.Execute(batch);
             else
-                cluster.Replicas.ForEach(other => other.Reply(segment.Client, Results.Of(segment, CommandStatus.ResultForgotten)));
+                cluster.Replicas.ForEach(other => other.Reply(batch.Client, Results.Of(batch, CommandStatus.ResultForgotten)));
         });
         await using var client = await cluster.ConnectToAllAsync();
 
@@ -172,7 +172,7 @@ public sealed class SignedSessionTests
         Assert.All(reads, read => Assert.Equal(Query, read.Result.ToArray()));
     }
 
-    private static async Task<CommandSegment> ReceivedAsync(FakeCluster cluster)
+    private static async Task<CommandBatch> ReceivedAsync(FakeCluster cluster)
     {
         await Eventually.Holds(() => cluster.Replicas.Exists(replica => replica.Received.Count > 0), "the commands");
         return cluster.Replicas.SelectMany(replica => replica.Received).First();

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using HotStuff.Client.Sessions;
 using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 
 namespace HotStuff.Client.Tests;

@@ -20,12 +20,12 @@ public sealed class UnorderedDenialTests
         await using var client = await cluster.ConnectToAllAsync();
         await client.SubmitAsync(new byte[1]).Soon();
         var attempts = 0;
-        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (connection, segment) =>
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (connection, batch) =>
         {
             if (Interlocked.Increment(ref attempts) > 12)
-                cluster.Execute(segment);
+                cluster.Execute(batch);
             else
-                connection.RejectForRights(segment, VerdictOf(replica.Replica));
+                connection.RejectForRights(batch, VerdictOf(replica.Replica));
         });
 
         Assert.Equal(CommandStatus.Executed, (await client.SubmitAsync(new byte[1]).Soon()).Status);

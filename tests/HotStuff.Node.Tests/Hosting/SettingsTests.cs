@@ -63,7 +63,7 @@ public sealed class SettingsTests : IDisposable
             code.Settings["durability"] = "memory";
         });
 
-        Assert.Equal((Durability.Memory, "warning", 11), (settings.Durability, settings.LogLevel, settings.Batch.MaxCommands));
+        Assert.Equal((Durability.Memory, "warning", 11), (settings.Durability, settings.LogLevel, settings.Block.MaxCommands));
         Assert.Equal(_chain.File("elsewhere"), settings.DataDirectory);
     }
 
@@ -75,8 +75,8 @@ public sealed class SettingsTests : IDisposable
         File.WriteAllText(_chain.File("replica.conf"), "hotstuff.batch.max-commands = 11");
         File.WriteAllText(_chain.File("other.conf"), "hotstuff.batch.max-commands = 12");
 
-        Assert.Equal(11, Read(new() { [key] = "replica.conf" }).Batch.MaxCommands);
-        Assert.Equal(12, Read(new() { [key] = "replica.conf" }, code => code.ConfigFile = "other.conf").Batch.MaxCommands);
+        Assert.Equal(11, Read(new() { [key] = "replica.conf" }).Block.MaxCommands);
+        Assert.Equal(12, Read(new() { [key] = "replica.conf" }, code => code.ConfigFile = "other.conf").Block.MaxCommands);
     }
 
     [Fact]
@@ -122,7 +122,7 @@ public sealed class SettingsTests : IDisposable
         try
         {
             Environment.SetEnvironmentVariable(Variable, "12");
-            Assert.Equal(12, Read([]).Batch.MaxCommands);
+            Assert.Equal(12, Read([]).Block.MaxCommands);
             Environment.SetEnvironmentVariable(Variable, "few");
             using var host = Host(configuration => configuration.AddEnvironmentVariables());
 

@@ -43,7 +43,7 @@ public sealed class CoincidenceTests
         {
             await world.WaitAsync(SimulatedProcess.Current, () => world.IsHealed ? null : "the end of the load");
             var recent = Enumerable.Range(0, 6).Select(back => world.Chain.Find(new(world.Chain.Height.Number - back))!);
-            if (recent.SelectMany(block => block.Segments).DistinctBy(batch => batch.Client).Count() > 100)
+            if (recent.SelectMany(block => block.Batches).DistinctBy(batch => batch.Client).Count() > 100)
                 world.Count("crowded blocks");
         },
     }).With(plan => plan with { Clients = 150, Think = TimeSpan.FromMilliseconds(1), Latency = TimeSpan.FromMilliseconds(40) })

@@ -48,7 +48,7 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
         await LinesAsync("epoch draft --add 1 --as-observers --hosts audit.example --open");
 
         var next = NextEpoch.Load(Path.Combine(_directory, "epoch-1.json")).Configuration;
-        Assert.Equal(Current.Committee.Members, next.Committee.Members);
+        Assert.Equal(Current.Committee.Validators, next.Committee.Validators);
         ReplicaKeyFile.Load(Path.Combine(_directory, "replica-4.key"), next).Dispose();
     }
 

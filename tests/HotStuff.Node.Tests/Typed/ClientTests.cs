@@ -12,7 +12,7 @@ public sealed class ClientTests
         var shop = new TypedClient(new Unreliable(_chain, ClientFailure.TimedOut, ClientFailure.SessionExpired));
 
         Assert.Equal(1, (await shop.SendAsync(new Old.Stock("tea", 1))).Count);
-        Assert.Equal(3, _chain.Statistics.SegmentsSent);
+        Assert.Equal(3, _chain.Statistics.BatchesSent);
     }
 
     [Theory]

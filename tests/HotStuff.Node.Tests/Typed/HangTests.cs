@@ -45,7 +45,7 @@ public sealed class HangTests
         {
             var chain = new ClubChain(new Probed(probe), format) { State = { Guard = { SkipsReadsOf = _ => skips } } };
             chain.Send(new Do());
-            var results = chain.Execute(CommandSegment.Create(new ClientId(2), 1, [Read]));
+            var results = chain.Execute(CommandBatch.Create(new ClientId(2), 1, [Read]));
             var checksum = BlockChecksums.Of(chain.State.Last!, results, chain.State.Stored!.TakeWritesChecksum());
             return (chain.State.Digest(), checksum, results[0].Find(1).Status);
         }
@@ -76,7 +76,7 @@ public sealed class HangTests
         var chain = new ClubChain(machine);
         machine.Running = chain.State.Guard.Running;
 
-        chain.Execute(CommandSegment.Create(new ClientId(1), 1, [(byte[])[.. "a\n"u8, .. new byte[5000]]]));
+        chain.Execute(CommandBatch.Create(new ClientId(1), 1, [(byte[])[.. "a\n"u8, .. new byte[5000]]]));
 
         Assert.Matches(@"^the command at block 1 \(a\\x0a[\\x0]{395}\.\.\.\)$", machine.Seen);
     }

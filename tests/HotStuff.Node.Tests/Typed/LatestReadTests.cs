@@ -49,12 +49,12 @@ public sealed class LatestReadTests
             new ClientOptions { Genesis = Crypto.Genesis.Load(cluster.GenesisFile), ResendAfter = TimeSpan.FromSeconds(20) });
         var kitchen = new TypedClient(client);
         await kitchen.SendAsync(new Do());
-        var sent = client.Statistics.SegmentsSent;
+        var sent = client.Statistics.BatchesSent;
 
         Assert.Equal("nobody", await kitchen.ReadAsync(new Ask()));
-        Assert.Equal(sent, client.Statistics.SegmentsSent);
+        Assert.Equal(sent, client.Statistics.BatchesSent);
         await kitchen.ReadAsync(new AskTime());
-        Assert.Equal(sent + 1, client.Statistics.SegmentsSent);
+        Assert.Equal(sent + 1, client.Statistics.BatchesSent);
     }
 
     [Fact]

@@ -64,10 +64,10 @@ public sealed class OrderedReadTests
 
     private static byte[] Write(int request) => Machines.Command(request, nameof(Do), "{}");
 
-    private static CommandSegment Batch(uint client, params ReadOnlyMemory<byte>[] commands) =>
-        CommandSegment.Create(new ClientId(client), 1, commands);
+    private static CommandBatch Batch(uint client, params ReadOnlyMemory<byte>[] commands) =>
+        CommandBatch.Create(new ClientId(client), 1, commands);
 
-    private static List<CommandStatus> StatusesOf(SegmentResults results)
+    private static List<CommandStatus> StatusesOf(BatchResults results)
     {
         var statuses = new List<CommandStatus>();
         foreach (var result in results)

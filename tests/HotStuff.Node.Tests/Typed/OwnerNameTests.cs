@@ -184,7 +184,7 @@ public sealed class OwnerNameTests : IDisposable
     {
         var (epoch, height) = (new Epoch(_epochs.Count - 1), _state.Height.Next);
         var parent = new QuorumCertificate(new VoteStatement(epoch, default, default, Phase.Generic), new Signature(new byte[] { 1 }));
-        var batch = CommandSegment.Create(default, _session, height.Number, new Height(100), [command]);
+        var batch = CommandBatch.Create(default, _session, height.Number, new Height(100), [command]);
         _blocks.Add(Block.Create(default, epoch, new View(height.Number), height, Start.AddSeconds(height.Number), default, parent, [batch], [], true));
         var results = _state.Execute(_blocks[^1])[0].GetEnumerator();
         results.MoveNext();

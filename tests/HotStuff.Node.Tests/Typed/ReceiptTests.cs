@@ -62,7 +62,7 @@ public sealed class ReceiptTests
 
         using var response = await host.Http.PostAsJsonAsync("/payments", new Pay("a", "b", 5));
 
-        Assert.Equal((HttpStatusCode.NotImplemented, 0), (response.StatusCode, chain.Statistics.SegmentsSent));
+        Assert.Equal((HttpStatusCode.NotImplemented, 0), (response.StatusCode, chain.Statistics.BatchesSent));
         Assert.Contains("/payments", await host.Http.GetStringAsync("/openapi/v1.json"), StringComparison.Ordinal);
     }
 

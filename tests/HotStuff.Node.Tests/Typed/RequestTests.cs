@@ -51,7 +51,7 @@ public class RequestTests
         var failure = await Assert.ThrowsAsync<RefusedException>(() => new TypedClient(_wrap(chain)).ReadAsync(new Ask()));
 
         Assert.Equal("Ask failed: its result has 9000003 bytes, and the limit of ReadAsync is 8387584", failure.Message);
-        Assert.Equal(1, chain.Statistics.SegmentsSent);
+        Assert.Equal(1, chain.Statistics.BatchesSent);
     }
 
     [Fact]

@@ -14,7 +14,7 @@ public sealed class SnapshotIntervalTests
     {
         var limits = Formats.Default.Limits with { SnapshotBytes = 64 * 1024, TypedFormat = format };
         var state = new ReplicatedState(isTyped ? new Old.Shop() : new KeyValueStore(), limits);
-        var batch = Formats.Default.CreateSegment(new ClientId(1), 1, Enumerable.Repeat<ReadOnlyMemory<byte>>(Envelope.Tick, commands).ToArray());
+        var batch = Formats.Default.CreateBatch(new ClientId(1), 1, Enumerable.Repeat<ReadOnlyMemory<byte>>(Envelope.Tick, commands).ToArray());
         var parent = new QuorumCertificate(new VoteStatement(Epoch.Genesis, default, default, Phase.Generic), new Signature(new byte[] { 1 }));
 
         state.Execute(Formats.Default.CreateBlock(default, Epoch.Genesis, new View(1), Height.Genesis.Next, new ReplicaId(0), parent, [batch]));

@@ -129,7 +129,7 @@ public sealed class StoredResponseTests
 
         var failure = await Assert.ThrowsAsync<HotStuffClientException>(() => new TypedClient(chain).SendAsync(new Order([], [])));
 
-        Assert.Equal((ClientFailure.Overloaded, false, 2), (failure.Reason, failure.MayHaveRun, chain.Statistics.SegmentsSent));
+        Assert.Equal((ClientFailure.Overloaded, false, 2), (failure.Reason, failure.MayHaveRun, chain.Statistics.BatchesSent));
         Assert.Contains("MaxStoredResponseBytes", failure.Message, StringComparison.Ordinal);
     }
 

@@ -41,7 +41,7 @@ public sealed class RealNodeTests
     public async Task The_largest_value_that_any_chain_accepts_can_be_read()
     {
         var limits = ChainOptions.Default.Limits with { MaxBlockBytes = 16 << 20, StateMachine = "kv" };
-        limits = limits with { MaxCommandBytes = limits.MaxBlockBytes - limits.SegmentOverhead - Consensus.Varint.MaxSize };
+        limits = limits with { MaxCommandBytes = limits.MaxBlockBytes - limits.BatchOverhead - Consensus.Varint.MaxSize };
         var (genesis, keys) = KeyGenerator.Create("single", 1, new() { Limits = limits }, PortPlan.From(FreePorts.BasePort(1)).Local);
         using var signer = keys[0].CreateSigner();
         const string Settings = "hotstuff { log-level = off, durability = memory, ops.enabled = off }";

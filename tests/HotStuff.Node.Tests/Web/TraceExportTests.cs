@@ -21,7 +21,7 @@ public sealed class TraceExportTests
         var settings = new TracesSettings(Enabled: true, Sample: 1, new Uri($"http://127.0.0.1:{port}/v1/traces"));
 
         using (TraceExport.Start(settings, new ReplicaId(2)))
-            CommandTraces.Create(settings, new ReplicaId(2))!.Received(CommandSegment.Create(new ClientId(5), 9, [new byte[] { 1 }]), TimeSpan.FromMilliseconds(3));
+            CommandTraces.Create(settings, new ReplicaId(2))!.Received(CommandBatch.Create(new ClientId(5), 9, [new byte[] { 1 }]), TimeSpan.FromMilliseconds(3));
         var body = await bodies.Reader.ReadAsync(new CancellationTokenSource(TimeSpan.FromSeconds(20)).Token);
 
         var id = new byte[16];

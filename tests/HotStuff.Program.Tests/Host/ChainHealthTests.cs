@@ -93,7 +93,7 @@ public sealed class ChainHealthTests
     public void A_member_is_named_as_slow_only_if_more_than_f_other_validators_say_so()
     {
         var accuses = Says(Ready);
-        accuses.SlowMembers.AddRange([3, 3, uint.MaxValue]);
+        accuses.SlowValidators.AddRange([3, 3, uint.MaxValue]);
 
         Assert.Single(Of(accuses, Good, Good, accuses).Lines());
         Assert.StartsWith("  r3 (gamma): slow as a leader", Of(accuses, accuses, Good, Good).Lines().Last(), StringComparison.Ordinal);

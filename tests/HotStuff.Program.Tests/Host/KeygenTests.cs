@@ -15,7 +15,7 @@ public sealed class KeygenTests
         var genesis = Genesis.Load(directory.File("genesis.json"));
         Assert.Equal("payments", genesis.Chain);
         Assert.Equal(7, genesis.Committee.Size);
-        foreach (var id in genesis.Committee.Members)
+        foreach (var id in genesis.Committee.Validators)
         {
             using var signer = ReplicaKeyFile.Load(directory.File($"replica-{id.Index}.key"), genesis);
             Assert.Equal(id, signer.Replica);

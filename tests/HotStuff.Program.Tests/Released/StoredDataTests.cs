@@ -94,7 +94,7 @@ public sealed class StoredDataTests : IAsyncLifetime
         using (var signed = SigningRecordFile.Open(PathOf("signer-0"), new RecordOwner(genesis.ChainId, new ReplicaId(0))))
             Assert.NotNull(signed.Record.LastVote);
 
-        foreach (var replica in current.Committee.Members)
+        foreach (var replica in current.Committee.Validators)
         {
             var settings = SettingsOf(directory, replica) with
             {

@@ -3,7 +3,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.ClientProtocol;
 
-/// <summary>A reply's signature covers a list with one digest per batch (<see cref="SegmentResults.ReceiptsOf"/>).</summary>
+/// <summary>A reply's signature covers a list with one digest per batch (<see cref="BatchResults.ReceiptsOf"/>).</summary>
 internal static class ReceiptDigests
 {
     /// <summary>Maximum batches in a reply that may become part of a receipt, since the receipt contains the whole list.</summary>

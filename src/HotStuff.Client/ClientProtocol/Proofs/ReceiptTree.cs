@@ -15,7 +15,7 @@ internal sealed class ReceiptTree
     private readonly List<Digest[]> _levels;
 
     /// <summary>The batch must be signed, and have the sequence numbers of the results.</summary>
-    public ReceiptTree(CommandSegment batch, SegmentResults results)
+    public ReceiptTree(CommandBatch batch, BatchResults results)
     {
         _firstSequence = batch.FirstSequence;
         _salts = new Digest[batch.Count];
@@ -47,7 +47,7 @@ internal sealed class ReceiptTree
     // No receipt contains the session's public key or the batch's digest. Whoever has both has seen the batch.
     private static Digest Salt(ReadOnlySpan<byte> sessionKey, Digest commands, long sequence)
     {
-        var writer = new CanonicalWriter(stackalloc byte[SegmentProof.KeySize + Digest.Size + 8]);
+        var writer = new CanonicalWriter(stackalloc byte[BatchProof.KeySize + Digest.Size + 8]);
         writer.Bytes(sessionKey);
         writer.Digest(commands);
         writer.Int64(sequence);

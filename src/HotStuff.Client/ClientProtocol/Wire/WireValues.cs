@@ -34,7 +34,7 @@ internal static class WireValues
     public static ClientId? Client(ByteString bytes) =>
         bytes.Length == ClientId.Size ? new ClientId(BinaryPrimitives.ReadUInt128BigEndian(bytes.Span)) : null;
 
-    public static Replies ToWire(ReplicaId replica, Epoch epoch, IReadOnlyList<SegmentResults> batch, Signature signature, ReplicaId? next)
+    public static Replies ToWire(ReplicaId replica, Epoch epoch, IReadOnlyList<BatchResults> batch, Signature signature, ReplicaId? next)
     {
         var replies = new Replies
         {
@@ -46,7 +46,7 @@ internal static class WireValues
             replies.NextProposer = (uint)proposer.Index;
         for (var i = 0; i < batch.Count; i++)
         {
-            var result = new SegmentResult
+            var result = new BatchResult
             {
                 FirstSequence = (ulong)batch[i].FirstSequence,
                 Count = (uint)batch[i].Count,
@@ -59,24 +59,24 @@ internal static class WireValues
                     result.Commands = ToWire(execution.Commands);
             }
 
-            replies.Segments.Add(result);
+            replies.Batches.Add(result);
         }
 
         return replies;
     }
 
     /// <summary>Decodes results of unsigned commands.</summary>
-    public static SegmentResults? Results(ClientId client, SegmentResult result) => Results(client, result, null);
+    public static BatchResults? Results(ClientId client, BatchResult result) => Results(client, result, null);
 
     /// <summary>Decodes results with their command digest and height.</summary>
-    public static SegmentResults? SignedResults(ClientId client, SegmentResult result) =>
+    public static BatchResults? SignedResults(ClientId client, BatchResult result) =>
         result.Commands.IsEmpty ? Results(client, result, new Execution(Height(result.Height), default))
         : Digest(result.Commands) is { } commands ? Results(client, result, new Execution(Height(result.Height), commands))
         : null;
 
-    private static SegmentResults? Results(ClientId client, SegmentResult result, Execution? execution) =>
-        result.FirstSequence <= CommandSegment.MaxSequence && result.Count <= int.MaxValue
-            ? SegmentResults.TryRead(client, (long)result.FirstSequence, (int)result.Count, result.Results.Memory, execution)
+    private static BatchResults? Results(ClientId client, BatchResult result, Execution? execution) =>
+        result.FirstSequence <= CommandBatch.MaxSequence && result.Count <= int.MaxValue
+            ? BatchResults.TryRead(client, (long)result.FirstSequence, (int)result.Count, result.Results.Memory, execution)
             : null;
 
     /// <summary>Decodes a <see cref="QueryReply"/> or <see cref="QueryReplies"/>, without verifying its signature.</summary>
@@ -126,7 +126,7 @@ internal static class WireValues
         SnapshotsFetched = (ulong)status.SnapshotsFetched,
         EvidenceCount = (uint)status.EvidenceCount,
         DivergedAt = (ulong)(status.DivergedAt?.Number ?? 0),
-        SlowMembers = { status.SlowMembers.Select(member => (uint)member.Index) },
+        SlowValidators = { status.SlowValidators.Select(member => (uint)member.Index) },
         ClockMs = (ulong)(status.Clock?.ToUnixTimeMilliseconds() ?? 0),
         CpuUserSeconds = status.Resources.CpuUserSeconds,
         RssPeakBytes = (ulong)status.Resources.RssPeakBytes,
@@ -185,7 +185,7 @@ internal static class WireValues
         SnapshotsFetched = Number(reply.SnapshotsFetched),
         EvidenceCount = Small(reply.EvidenceCount),
         DivergedAt = reply.DivergedAt == 0 ? null : Height(reply.DivergedAt),
-        SlowMembers = reply.SlowMembers.Count == 0 ? [] : [.. reply.SlowMembers.Take(Committee.MaxSize).Select(Replica)],
+        SlowValidators = reply.SlowValidators.Count == 0 ? [] : [.. reply.SlowValidators.Take(Committee.MaxSize).Select(Replica)],
         Clock = reply.ClockMs == 0
             ? null
             : DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(Number(reply.ClockMs), DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())),

@@ -34,106 +34,106 @@ namespace HotStuff.ClientProtocol {
             "ZXNzaW9uEhEKCWNsaWVudF9pZBgBIAEoDBITCgtzZXNzaW9uX2tleRgCIAEo",
             "DBIRCglzaWduYXR1cmUYAyABKAwiRwoGU2lnbmVkEgwKBHR5cGUYASABKA0S",
             "DwoHbWVzc2FnZRgCIAEoDBIRCglzaWduYXR1cmUYAyABKAwSCwoDbWFjGAQg",
-            "ASgMIsADCgdXZWxjb21lEg8KB3JlcGxpY2EYASABKA0SCQoBbhgCIAEoDRIJ",
+            "ASgMIrwDCgdXZWxjb21lEg8KB3JlcGxpY2EYASABKA0SCQoBbhgCIAEoDRIJ",
             "CgFmGAMgASgNEhkKEW1heF9jb21tYW5kX2J5dGVzGAQgASgNEg4KBndpbmRv",
-            "dxgFIAEoDRIcChRtYXhfc2VnbWVudF9jb21tYW5kcxgGIAEoDRIZChFtYXhf",
-            "c2VnbWVudF9ieXRlcxgHIAEoDRIPCgd2ZXJzaW9uGAggASgJEg4KBmhlaWdo",
-            "dBgJIAEoBBINCgVub25jZRgKIAEoDBINCgVlcG9jaBgLIAEoBBIXCg9rbm93",
-            "c19hZGRyZXNzZXMYDCABKAgSFQoNc2VydmVzX2xhdGVzdBgNIAEoCBIWCg5w",
-            "dXNoZXNfY2hhbmdlcxgOIAEoCBIWCg5leGNoYW5nZXNfa2V5cxgPIAEoCBIt",
-            "CgdoaXN0b3J5GBAgAygLMhwuaG90c3R1ZmYuY2xpZW50Lkhpc3RvcnlNYXJr",
-            "EhMKC2lzX3Jlc3RvcmVkGBEgASgIEhIKCmhpc3RvcnlfaWQYEiABKAwSGQoR",
-            "dHJhY2VzX3Blcl9zZWNvbmQYFCABKA0SGAoQc2VuZHNfaGVhcnRiZWF0cxgV",
-            "IAEoCCILCglIZWFydGJlYXQiLAoLSGlzdG9yeU1hcmsSDQoFZW5kZWQYASAB",
-            "KAQSDgoGZGlnZXN0GAIgASgMIq8BCgdSZWZ1c2VkEi8KBnJlYXNvbhgBIAEo",
-            "DjIfLmhvdHN0dWZmLmNsaWVudC5SZWZ1c2VkLlJlYXNvbhIMCgR0ZXh0GAIg",
-            "ASgJImUKBlJlYXNvbhILCgdVTktOT1dOEAASDwoLV1JPTkdfQ0hBSU4QARIR",
-            "Cg1XUk9OR19WRVJTSU9OEAISGAoUVE9PX01BTllfQ09OTkVDVElPTlMQAxIQ",
-            "CgxUTFNfUkVRVUlSRUQQBCJXCgZTdWJtaXQSDwoHc2VnbWVudBgBIAEoDBIN",
-            "CgVyZXRyeRgCIAEoCBIXCg90cmFjZWRfc2VxdWVuY2UYCiABKAQSFAoMdHJh",
-            "Y2VfcGFyZW50GAsgASgMIroBCgdSZXBsaWVzEg8KB3JlcGxpY2EYASABKA0S",
-            "MAoIc2VnbWVudHMYAiADKAsyHi5ob3RzdHVmZi5jbGllbnQuU2VnbWVudFJl",
-            "c3VsdBIRCglzaWduYXR1cmUYAyABKAwSGgoNbmV4dF9wcm9wb3NlchgEIAEo",
-            "DUgAiAEBEg0KBWVwb2NoGAUgASgEEgsKA21hYxgGIAEoDBIPCgdpc190cmVl",
-            "GAcgASgIQhAKDl9uZXh0X3Byb3Bvc2VyImkKDVNlZ21lbnRSZXN1bHQSFgoO",
-            "Zmlyc3Rfc2VxdWVuY2UYASABKAQSDQoFY291bnQYAiABKA0SDwoHcmVzdWx0",
-            "cxgDIAEoDBIOCgZoZWlnaHQYBCABKAQSEAoIY29tbWFuZHMYBSABKAwiwAIK",
-            "CFJlamVjdGVkEhYKDmZpcnN0X3NlcXVlbmNlGAEgASgEEg0KBWNvdW50GAIg",
-            "ASgNEjAKBnJlYXNvbhgDIAEoDjIgLmhvdHN0dWZmLmNsaWVudC5SZWplY3Rl",
-            "ZC5SZWFzb24SDAoEdGV4dBgEIAEoCRIWCg5yZXRyeV9hZnRlcl9tcxgFIAEo",
-            "DRIOCgZoZWlnaHQYBiABKAQSEAoIY29tbWFuZHMYByABKAwSLgoGcmlnaHRz",
-            "GAggASgLMh4uaG90c3R1ZmYuY2xpZW50LkxhY2tpbmdSaWdodHMiYwoGUmVh",
-            "c29uEgsKB1VOS05PV04QABINCglUT09fTEFSR0UQARIOCgpPVkVSTE9BREVE",
-            "EAISDwoLV0lORE9XX0ZVTEwQAxIPCgtCQURfU0VHTUVOVBAEEgsKB0VYUElS",
-            "RUQQBSI9Cg1MYWNraW5nUmlnaHRzEg0KBWVwb2NoGAEgASgEEg4KBmRlbmll",
-            "ZBgCIAEoCBINCgVmaW5hbBgDIAEoCCJqCgxRdWVyeVJlcXVlc3QSCgoCaWQY",
-            "ASABKAQSDQoFcXVlcnkYAiABKAwSFAoMbGVhc3RfaGVpZ2h0GAMgASgEEhMK",
-            "C2NoZWNrcG9pbnRzGAQgASgNEhQKDGxhdGVzdF9ub25jZRgFIAEoDCKXAQoJ",
-            "S2V5UHJvb2ZzEikKBnByb29mcxgBIAMoCzIZLmhvdHN0dWZmLmNsaWVudC5L",
-            "ZXlQcm9vZhItCgRsYWNrGAIgASgOMh8uaG90c3R1ZmYuY2xpZW50LktleVBy",
-            "b29mcy5MYWNrIjAKBExhY2sSCwoHTk9USElORxAAEg4KCkNIRUNLUE9JTlQQ",
-            "ARILCgdFTlRSSUVTEAIivQEKCEtleVByb29mEg0KBWVwb2NoGAEgASgEEg4K",
-            "BmhlaWdodBgCIAEoBBINCgVibG9jaxgDIAEoDBINCgVjb3VudBgEIAEoDRIt",
-            "CgdlbnRyaWVzGAUgAygLMhwuaG90c3R1ZmYuY2xpZW50LlByb3ZlbkVudHJ5",
-            "EhEKCXNpZ25hdHVyZRgGIAEoDBIyCgxzaWduZWRfdmFsdWUYByABKAsyHC5o",
-            "b3RzdHVmZi5jbGllbnQuU2lnbmVkVmFsdWUiKwoLU2lnbmVkVmFsdWUSEgoF",
-            "dmFsdWUYASABKAxIAIgBAUIICgZfdmFsdWUiaAoLUHJvdmVuRW50cnkSEAoI",
-            "cG9zaXRpb24YASABKA0SCwoDa2V5GAIgASgMEhIKBXZhbHVlGAMgASgMSACI",
-            "AQESDgoGZGlnZXN0GAQgASgMEgwKBHBhdGgYBSADKAxCCAoGX3ZhbHVlItUB",
-            "CgpRdWVyeVJlcGx5EgoKAmlkGAEgASgEEg4KBmhlaWdodBgCIAEoBBIOCgZy",
-            "ZXN1bHQYAyABKAwSEQoJc2lnbmF0dXJlGAQgASgMEjQKB291dGNvbWUYBSAB",
-            "KA4yIy5ob3RzdHVmZi5jbGllbnQuUXVlcnlSZXBseS5PdXRjb21lEhUKDWxh",
-            "dGVzdF9kaWdlc3QYBiABKAwiOwoHT3V0Y29tZRIMCghBTlNXRVJFRBAAEgoK",
-            "BkJFSElORBABEgoKBkZBSUxFRBACEgoKBkRFTklFRBADIjwKDFF1ZXJ5UmVw",
-            "bGllcxIsCgdyZXBsaWVzGAEgAygLMhsuaG90c3R1ZmYuY2xpZW50LlF1ZXJ5",
-            "UmVwbHkiNQoJU3Vic2NyaWJlEgoKAmlkGAEgASgEEg0KBXRvcGljGAIgASgM",
-            "Eg0KBWFmdGVyGAMgASgEIjkKBFB1c2gSCgoCaWQYASABKAQSJQoEcGFnZRgC",
-            "IAEoCzIXLmhvdHN0dWZmLmNsaWVudC5TaWduZWQifAoKUHVzaGVkUGFnZRIN",
-            "CgVlcG9jaBgBIAEoBBINCgV0b3BpYxgCIAEoDBINCgVhZnRlchgDIAEoBBIO",
-            "CgZoZWlnaHQYBCABKAQSDAoEcGFnZRgFIAEoDBIPCgdzZXNzaW9uGAYgASgM",
-            "EhIKCmhpc3RvcnlfaWQYByABKAwibAoNU3RhdHVzUmVxdWVzdBIKCgJpZBgB",
-            "IAEoBBIWCg5pbmNsdWRlX2RpZ2VzdBgCIAEoCBIYChBpbmNsdWRlX2V2aWRl",
-            "bmNlGAMgASgIEh0KFWluY2x1ZGVfcGVuZGluZ19lcG9jaBgKIAEoCCKHCQoL",
-            "U3RhdHVzUmVwbHkSCgoCaWQYASABKAQSDAoEdmlldxgCIAEoBBIOCgZsZWFk",
-            "ZXIYAyABKA0SGAoQY29tbWl0dGVkX2hlaWdodBgEIAEoBBIXCg9leGVjdXRl",
-            "ZF9oZWlnaHQYBSABKAQSEwoLbG9ja2VkX3ZpZXcYBiABKAQSFAoMaGlnaF9x",
-            "Y192aWV3GAcgASgEEhQKDHBlZXJzX3Byb3ZlbhgIIAEoDRIYChBwZW5kaW5n",
-            "X2NvbW1hbmRzGAkgASgEEhAKCHRpbWVvdXRzGAogASgEEg4KBmJsb2NrcxgL",
-            "IAEoBBIZChFjb21tYW5kc19leGVjdXRlZBgMIAEoBBISCgpkdXBsaWNhdGVz",
-            "GA0gASgEEhQKDHN0YXRlX2RpZ2VzdBgOIAEoDBIPCgd2ZXJzaW9uGA8gASgJ",
-            "EhEKCXVwdGltZV9tcxgQIAEoBBITCgtjcHVfc2Vjb25kcxgRIAEoARIRCgly",
-            "c3NfYnl0ZXMYEiABKAQSEwoLb3BzX21lbWJlcnMYEyABKA0SGQoRY2hlY2tw",
-            "b2ludF9oZWlnaHQYFCABKAQSFQoNb2xkZXN0X2hlaWdodBgVIAEoBBIWCg5i",
-            "bG9ja3NfZmV0Y2hlZBgWIAEoBBIZChFzbmFwc2hvdHNfZmV0Y2hlZBgXIAEo",
-            "BBIWCg5ldmlkZW5jZV9jb3VudBgYIAEoDRIQCghldmlkZW5jZRgZIAMoDBIT",
-            "CgtkaXZlcmdlZF9hdBgeIAEoBBIYChBjcHVfdXNlcl9zZWNvbmRzGCggASgB",
-            "EhYKDnJzc19wZWFrX2J5dGVzGCkgASgEEhMKC2djX3BhdXNlX3VzGCogASgE",
-            "EhAKCGdjX2NvdW50GCsgASgEEhcKD2FsbG9jYXRlZF9ieXRlcxgsIAEoBBIX",
-            "Cg9wZWVyX2J5dGVzX3NlbnQYLSABKAQSGwoTcGVlcl9ieXRlc19yZWNlaXZl",
-            "ZBguIAEoBBIZChFjbGllbnRfYnl0ZXNfc2VudBgvIAEoBBIdChVjbGllbnRf",
-            "Ynl0ZXNfcmVjZWl2ZWQYMCABKAQSDwoHZmx1c2hlcxgxIAEoBBIVCg1ydWxl",
-            "c192ZXJzaW9uGDcgASgNEhUKDXBlbmRpbmdfZXBvY2gYOCABKAkSFQoNZHJv",
-            "cHBlZF9kcmFmdBg5IAEoDBIbChNsYXRlc3RfdHlwZWRfZm9ybWF0GDogASgN",
-            "Eg0KBWVwb2NoGDwgASgEEhQKDG9ubHlfZm9sbG93cxg9IAEoCBINCgVmbG9v",
-            "chg+IAEoBBIZChFoaWdoZXN0X2NlcnRpZmllZBg/IAEoDBITCgtyZW1lbWJl",
-            "cmluZxhAIAEoCBIQCghzdG9wcGluZxhBIAEoCBIRCgljb25kaXRpb24YQiAB",
-            "KA0SFAoMc2xvd19tZW1iZXJzGEMgAygNEhAKCGNsb2NrX21zGEQgASgEEhEK",
-            "CWh1bmdfa2luZBhGIAEoDRIRCglodW5nX25hbWUYRyABKAkSEwoLaHVuZ19t",
-            "ZW1iZXIYSCABKAkSEwoLaHVuZ19oZWlnaHQYSSABKAQiGwoKRXBvY2hCZWdh",
-            "bhINCgVlcG9jaBgBIAEoBCIhChBIYW5kb3ZlcnNSZXF1ZXN0Eg0KBXNpbmNl",
-            "GAEgASgEIhwKCUhhbmRvdmVycxIPCgdlbmNvZGVkGAEgAygMIj4KDFByb3Bv",
-            "c2VFcG9jaBIKCgJpZBgBIAEoBBIOCgZjaGFuZ2UYAiABKAwSEgoKd2l0aGRy",
-            "YXdhbBgDIAEoDCI/Cg1FcG9jaFByb3Bvc2VkEgoKAmlkGAEgASgEEg8KB3By",
-            "b2JsZW0YAiABKAkSEQoJb2JzdGFjbGVzGAMgASgNIi0KDkFkZHJlc3NOb3Rp",
-            "Y2VzEgoKAmlkGAEgASgEEg8KB2VuY29kZWQYAiADKAwi/QEKDUJhY2t1cFJl",
-            "cXVlc3QSMQoEa2luZBgBIAEoDjIjLmhvdHN0dWZmLmNsaWVudC5CYWNrdXBS",
-            "ZXF1ZXN0LktpbmQSDwoHc3ViamVjdBgCIAEoDBIOCgZudW1iZXIYAyABKAQS",
-            "EAoIYXJndW1lbnQYBCABKAwihQEKBEtpbmQSDQoJQ0hBTExFTkdFEAASEAoM",
-            "QVVUSEVOVElDQVRFEAESDgoKQ0hFQ0tQT0lOVBACEgwKCE1BTklGRVNUEAMS",
-            "CQoFQ0hVTksQBBIJCgVQQUdFUxAFEgoKBkJMT0NLUxAGEg0KCUNPTVBMRVRF",
-            "RBAHEg0KCUNIRUNLU1VNUxAIIi8KC0JhY2t1cFJlcGx5Eg0KBXBhcnRzGAEg",
-            "AygMEhEKCWlzX2RlbmllZBgCIAEoCEIaqgIXSG90U3R1ZmYuQ2xpZW50UHJv",
-            "dG9jb2xiBnByb3RvMw=="));
+            "dxgFIAEoDRIaChJtYXhfYmF0Y2hfY29tbWFuZHMYBiABKA0SFwoPbWF4X2Jh",
+            "dGNoX2J5dGVzGAcgASgNEg8KB3ZlcnNpb24YCCABKAkSDgoGaGVpZ2h0GAkg",
+            "ASgEEg0KBW5vbmNlGAogASgMEg0KBWVwb2NoGAsgASgEEhcKD2tub3dzX2Fk",
+            "ZHJlc3NlcxgMIAEoCBIVCg1zZXJ2ZXNfbGF0ZXN0GA0gASgIEhYKDnB1c2hl",
+            "c19jaGFuZ2VzGA4gASgIEhYKDmV4Y2hhbmdlc19rZXlzGA8gASgIEi0KB2hp",
+            "c3RvcnkYECADKAsyHC5ob3RzdHVmZi5jbGllbnQuSGlzdG9yeU1hcmsSEwoL",
+            "aXNfcmVzdG9yZWQYESABKAgSEgoKaGlzdG9yeV9pZBgSIAEoDBIZChF0cmFj",
+            "ZXNfcGVyX3NlY29uZBgUIAEoDRIYChBzZW5kc19oZWFydGJlYXRzGBUgASgI",
+            "IgsKCUhlYXJ0YmVhdCIsCgtIaXN0b3J5TWFyaxINCgVlbmRlZBgBIAEoBBIO",
+            "CgZkaWdlc3QYAiABKAwirwEKB1JlZnVzZWQSLwoGcmVhc29uGAEgASgOMh8u",
+            "aG90c3R1ZmYuY2xpZW50LlJlZnVzZWQuUmVhc29uEgwKBHRleHQYAiABKAki",
+            "ZQoGUmVhc29uEgsKB1VOS05PV04QABIPCgtXUk9OR19DSEFJThABEhEKDVdS",
+            "T05HX1ZFUlNJT04QAhIYChRUT09fTUFOWV9DT05ORUNUSU9OUxADEhAKDFRM",
+            "U19SRVFVSVJFRBAEIlUKBlN1Ym1pdBINCgViYXRjaBgBIAEoDBINCgVyZXRy",
+            "eRgCIAEoCBIXCg90cmFjZWRfc2VxdWVuY2UYCiABKAQSFAoMdHJhY2VfcGFy",
+            "ZW50GAsgASgMIrcBCgdSZXBsaWVzEg8KB3JlcGxpY2EYASABKA0SLQoHYmF0",
+            "Y2hlcxgCIAMoCzIcLmhvdHN0dWZmLmNsaWVudC5CYXRjaFJlc3VsdBIRCglz",
+            "aWduYXR1cmUYAyABKAwSGgoNbmV4dF9wcm9wb3NlchgEIAEoDUgAiAEBEg0K",
+            "BWVwb2NoGAUgASgEEgsKA21hYxgGIAEoDBIPCgdpc190cmVlGAcgASgIQhAK",
+            "Dl9uZXh0X3Byb3Bvc2VyImcKC0JhdGNoUmVzdWx0EhYKDmZpcnN0X3NlcXVl",
+            "bmNlGAEgASgEEg0KBWNvdW50GAIgASgNEg8KB3Jlc3VsdHMYAyABKAwSDgoG",
+            "aGVpZ2h0GAQgASgEEhAKCGNvbW1hbmRzGAUgASgMIsACCghSZWplY3RlZBIW",
+            "Cg5maXJzdF9zZXF1ZW5jZRgBIAEoBBINCgVjb3VudBgCIAEoDRIwCgZyZWFz",
+            "b24YAyABKA4yIC5ob3RzdHVmZi5jbGllbnQuUmVqZWN0ZWQuUmVhc29uEgwK",
+            "BHRleHQYBCABKAkSFgoOcmV0cnlfYWZ0ZXJfbXMYBSABKA0SDgoGaGVpZ2h0",
+            "GAYgASgEEhAKCGNvbW1hbmRzGAcgASgMEi4KBnJpZ2h0cxgIIAEoCzIeLmhv",
+            "dHN0dWZmLmNsaWVudC5MYWNraW5nUmlnaHRzImMKBlJlYXNvbhILCgdVTktO",
+            "T1dOEAASDQoJVE9PX0xBUkdFEAESDgoKT1ZFUkxPQURFRBACEg8KC1dJTkRP",
+            "V19GVUxMEAMSDwoLQkFEX1NFR01FTlQQBBILCgdFWFBJUkVEEAUiPQoNTGFj",
+            "a2luZ1JpZ2h0cxINCgVlcG9jaBgBIAEoBBIOCgZkZW5pZWQYAiABKAgSDQoF",
+            "ZmluYWwYAyABKAgiagoMUXVlcnlSZXF1ZXN0EgoKAmlkGAEgASgEEg0KBXF1",
+            "ZXJ5GAIgASgMEhQKDGxlYXN0X2hlaWdodBgDIAEoBBITCgtjaGVja3BvaW50",
+            "cxgEIAEoDRIUCgxsYXRlc3Rfbm9uY2UYBSABKAwilwEKCUtleVByb29mcxIp",
+            "CgZwcm9vZnMYASADKAsyGS5ob3RzdHVmZi5jbGllbnQuS2V5UHJvb2YSLQoE",
+            "bGFjaxgCIAEoDjIfLmhvdHN0dWZmLmNsaWVudC5LZXlQcm9vZnMuTGFjayIw",
+            "CgRMYWNrEgsKB05PVEhJTkcQABIOCgpDSEVDS1BPSU5UEAESCwoHRU5UUklF",
+            "UxACIr0BCghLZXlQcm9vZhINCgVlcG9jaBgBIAEoBBIOCgZoZWlnaHQYAiAB",
+            "KAQSDQoFYmxvY2sYAyABKAwSDQoFY291bnQYBCABKA0SLQoHZW50cmllcxgF",
+            "IAMoCzIcLmhvdHN0dWZmLmNsaWVudC5Qcm92ZW5FbnRyeRIRCglzaWduYXR1",
+            "cmUYBiABKAwSMgoMc2lnbmVkX3ZhbHVlGAcgASgLMhwuaG90c3R1ZmYuY2xp",
+            "ZW50LlNpZ25lZFZhbHVlIisKC1NpZ25lZFZhbHVlEhIKBXZhbHVlGAEgASgM",
+            "SACIAQFCCAoGX3ZhbHVlImgKC1Byb3ZlbkVudHJ5EhAKCHBvc2l0aW9uGAEg",
+            "ASgNEgsKA2tleRgCIAEoDBISCgV2YWx1ZRgDIAEoDEgAiAEBEg4KBmRpZ2Vz",
+            "dBgEIAEoDBIMCgRwYXRoGAUgAygMQggKBl92YWx1ZSLVAQoKUXVlcnlSZXBs",
+            "eRIKCgJpZBgBIAEoBBIOCgZoZWlnaHQYAiABKAQSDgoGcmVzdWx0GAMgASgM",
+            "EhEKCXNpZ25hdHVyZRgEIAEoDBI0CgdvdXRjb21lGAUgASgOMiMuaG90c3R1",
+            "ZmYuY2xpZW50LlF1ZXJ5UmVwbHkuT3V0Y29tZRIVCg1sYXRlc3RfZGlnZXN0",
+            "GAYgASgMIjsKB091dGNvbWUSDAoIQU5TV0VSRUQQABIKCgZCRUhJTkQQARIK",
+            "CgZGQUlMRUQQAhIKCgZERU5JRUQQAyI8CgxRdWVyeVJlcGxpZXMSLAoHcmVw",
+            "bGllcxgBIAMoCzIbLmhvdHN0dWZmLmNsaWVudC5RdWVyeVJlcGx5IjUKCVN1",
+            "YnNjcmliZRIKCgJpZBgBIAEoBBINCgV0b3BpYxgCIAEoDBINCgVhZnRlchgD",
+            "IAEoBCI5CgRQdXNoEgoKAmlkGAEgASgEEiUKBHBhZ2UYAiABKAsyFy5ob3Rz",
+            "dHVmZi5jbGllbnQuU2lnbmVkInwKClB1c2hlZFBhZ2USDQoFZXBvY2gYASAB",
+            "KAQSDQoFdG9waWMYAiABKAwSDQoFYWZ0ZXIYAyABKAQSDgoGaGVpZ2h0GAQg",
+            "ASgEEgwKBHBhZ2UYBSABKAwSDwoHc2Vzc2lvbhgGIAEoDBISCgpoaXN0b3J5",
+            "X2lkGAcgASgMImwKDVN0YXR1c1JlcXVlc3QSCgoCaWQYASABKAQSFgoOaW5j",
+            "bHVkZV9kaWdlc3QYAiABKAgSGAoQaW5jbHVkZV9ldmlkZW5jZRgDIAEoCBId",
+            "ChVpbmNsdWRlX3BlbmRpbmdfZXBvY2gYCiABKAgiigkKC1N0YXR1c1JlcGx5",
+            "EgoKAmlkGAEgASgEEgwKBHZpZXcYAiABKAQSDgoGbGVhZGVyGAMgASgNEhgK",
+            "EGNvbW1pdHRlZF9oZWlnaHQYBCABKAQSFwoPZXhlY3V0ZWRfaGVpZ2h0GAUg",
+            "ASgEEhMKC2xvY2tlZF92aWV3GAYgASgEEhQKDGhpZ2hfcWNfdmlldxgHIAEo",
+            "BBIUCgxwZWVyc19wcm92ZW4YCCABKA0SGAoQcGVuZGluZ19jb21tYW5kcxgJ",
+            "IAEoBBIQCgh0aW1lb3V0cxgKIAEoBBIOCgZibG9ja3MYCyABKAQSGQoRY29t",
+            "bWFuZHNfZXhlY3V0ZWQYDCABKAQSEgoKZHVwbGljYXRlcxgNIAEoBBIUCgxz",
+            "dGF0ZV9kaWdlc3QYDiABKAwSDwoHdmVyc2lvbhgPIAEoCRIRCgl1cHRpbWVf",
+            "bXMYECABKAQSEwoLY3B1X3NlY29uZHMYESABKAESEQoJcnNzX2J5dGVzGBIg",
+            "ASgEEhMKC29wc19tZW1iZXJzGBMgASgNEhkKEWNoZWNrcG9pbnRfaGVpZ2h0",
+            "GBQgASgEEhUKDW9sZGVzdF9oZWlnaHQYFSABKAQSFgoOYmxvY2tzX2ZldGNo",
+            "ZWQYFiABKAQSGQoRc25hcHNob3RzX2ZldGNoZWQYFyABKAQSFgoOZXZpZGVu",
+            "Y2VfY291bnQYGCABKA0SEAoIZXZpZGVuY2UYGSADKAwSEwoLZGl2ZXJnZWRf",
+            "YXQYHiABKAQSGAoQY3B1X3VzZXJfc2Vjb25kcxgoIAEoARIWCg5yc3NfcGVh",
+            "a19ieXRlcxgpIAEoBBITCgtnY19wYXVzZV91cxgqIAEoBBIQCghnY19jb3Vu",
+            "dBgrIAEoBBIXCg9hbGxvY2F0ZWRfYnl0ZXMYLCABKAQSFwoPcGVlcl9ieXRl",
+            "c19zZW50GC0gASgEEhsKE3BlZXJfYnl0ZXNfcmVjZWl2ZWQYLiABKAQSGQoR",
+            "Y2xpZW50X2J5dGVzX3NlbnQYLyABKAQSHQoVY2xpZW50X2J5dGVzX3JlY2Vp",
+            "dmVkGDAgASgEEg8KB2ZsdXNoZXMYMSABKAQSFQoNcnVsZXNfdmVyc2lvbhg3",
+            "IAEoDRIVCg1wZW5kaW5nX2Vwb2NoGDggASgJEhUKDWRyb3BwZWRfZHJhZnQY",
+            "OSABKAwSGwoTbGF0ZXN0X3R5cGVkX2Zvcm1hdBg6IAEoDRINCgVlcG9jaBg8",
+            "IAEoBBIUCgxvbmx5X2ZvbGxvd3MYPSABKAgSDQoFZmxvb3IYPiABKAQSGQoR",
+            "aGlnaGVzdF9jZXJ0aWZpZWQYPyABKAwSEwoLcmVtZW1iZXJpbmcYQCABKAgS",
+            "EAoIc3RvcHBpbmcYQSABKAgSEQoJY29uZGl0aW9uGEIgASgNEhcKD3Nsb3df",
+            "dmFsaWRhdG9ycxhDIAMoDRIQCghjbG9ja19tcxhEIAEoBBIRCglodW5nX2tp",
+            "bmQYRiABKA0SEQoJaHVuZ19uYW1lGEcgASgJEhMKC2h1bmdfbWVtYmVyGEgg",
+            "ASgJEhMKC2h1bmdfaGVpZ2h0GEkgASgEIhsKCkVwb2NoQmVnYW4SDQoFZXBv",
+            "Y2gYASABKAQiIQoQSGFuZG92ZXJzUmVxdWVzdBINCgVzaW5jZRgBIAEoBCIc",
+            "CglIYW5kb3ZlcnMSDwoHZW5jb2RlZBgBIAMoDCI+CgxQcm9wb3NlRXBvY2gS",
+            "CgoCaWQYASABKAQSDgoGY2hhbmdlGAIgASgMEhIKCndpdGhkcmF3YWwYAyAB",
+            "KAwiPwoNRXBvY2hQcm9wb3NlZBIKCgJpZBgBIAEoBBIPCgdwcm9ibGVtGAIg",
+            "ASgJEhEKCW9ic3RhY2xlcxgDIAEoDSItCg5BZGRyZXNzTm90aWNlcxIKCgJp",
+            "ZBgBIAEoBBIPCgdlbmNvZGVkGAIgAygMIv0BCg1CYWNrdXBSZXF1ZXN0EjEK",
+            "BGtpbmQYASABKA4yIy5ob3RzdHVmZi5jbGllbnQuQmFja3VwUmVxdWVzdC5L",
+            "aW5kEg8KB3N1YmplY3QYAiABKAwSDgoGbnVtYmVyGAMgASgEEhAKCGFyZ3Vt",
+            "ZW50GAQgASgMIoUBCgRLaW5kEg0KCUNIQUxMRU5HRRAAEhAKDEFVVEhFTlRJ",
+            "Q0FURRABEg4KCkNIRUNLUE9JTlQQAhIMCghNQU5JRkVTVBADEgkKBUNIVU5L",
+            "EAQSCQoFUEFHRVMQBRIKCgZCTE9DS1MQBhINCglDT01QTEVURUQQBxINCglD",
+            "SEVDS1NVTVMQCCIvCgtCYWNrdXBSZXBseRINCgVwYXJ0cxgBIAMoDBIRCglp",
+            "c19kZW5pZWQYAiABKAhCGqoCF0hvdFN0dWZmLkNsaWVudFByb3RvY29sYgZw",
+            "cm90bzM="));
       descriptor = pbr::FileDescriptor.FromGeneratedCode(descriptorData,
           new pbr::FileDescriptor[] { },
           new pbr::GeneratedClrTypeInfo(null, null, new pbr::GeneratedClrTypeInfo[] {
@@ -141,13 +141,13 @@ namespace HotStuff.ClientProtocol {
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.KeyExchange), global::HotStuff.ClientProtocol.KeyExchange.Parser, new[]{ "ClientKey", "ReplicaKey" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.OpenSession), global::HotStuff.ClientProtocol.OpenSession.Parser, new[]{ "ClientId", "SessionKey", "Signature" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Signed), global::HotStuff.ClientProtocol.Signed.Parser, new[]{ "Type", "Message", "Signature", "Mac" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Welcome), global::HotStuff.ClientProtocol.Welcome.Parser, new[]{ "Replica", "N", "F", "MaxCommandBytes", "Window", "MaxSegmentCommands", "MaxSegmentBytes", "Version", "Height", "Nonce", "Epoch", "KnowsAddresses", "ServesLatest", "PushesChanges", "ExchangesKeys", "History", "IsRestored", "HistoryId", "TracesPerSecond", "SendsHeartbeats" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Welcome), global::HotStuff.ClientProtocol.Welcome.Parser, new[]{ "Replica", "N", "F", "MaxCommandBytes", "Window", "MaxBatchCommands", "MaxBatchBytes", "Version", "Height", "Nonce", "Epoch", "KnowsAddresses", "ServesLatest", "PushesChanges", "ExchangesKeys", "History", "IsRestored", "HistoryId", "TracesPerSecond", "SendsHeartbeats" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Heartbeat), global::HotStuff.ClientProtocol.Heartbeat.Parser, null, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.HistoryMark), global::HotStuff.ClientProtocol.HistoryMark.Parser, new[]{ "Ended", "Digest" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Refused), global::HotStuff.ClientProtocol.Refused.Parser, new[]{ "Reason", "Text" }, null, new[]{ typeof(global::HotStuff.ClientProtocol.Refused.Types.Reason) }, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Submit), global::HotStuff.ClientProtocol.Submit.Parser, new[]{ "Segment", "Retry", "TracedSequence", "TraceParent" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Replies), global::HotStuff.ClientProtocol.Replies.Parser, new[]{ "Replica", "Segments", "Signature", "NextProposer", "Epoch", "Mac", "IsTree" }, new[]{ "NextProposer" }, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.SegmentResult), global::HotStuff.ClientProtocol.SegmentResult.Parser, new[]{ "FirstSequence", "Count", "Results", "Height", "Commands" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Submit), global::HotStuff.ClientProtocol.Submit.Parser, new[]{ "Batch", "Retry", "TracedSequence", "TraceParent" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Replies), global::HotStuff.ClientProtocol.Replies.Parser, new[]{ "Replica", "Batches", "Signature", "NextProposer", "Epoch", "Mac", "IsTree" }, new[]{ "NextProposer" }, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.BatchResult), global::HotStuff.ClientProtocol.BatchResult.Parser, new[]{ "FirstSequence", "Count", "Results", "Height", "Commands" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Rejected), global::HotStuff.ClientProtocol.Rejected.Parser, new[]{ "FirstSequence", "Count", "Reason", "Text", "RetryAfterMs", "Height", "Commands", "Rights" }, null, new[]{ typeof(global::HotStuff.ClientProtocol.Rejected.Types.Reason) }, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.LackingRights), global::HotStuff.ClientProtocol.LackingRights.Parser, new[]{ "Epoch", "Denied", "Final" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.QueryRequest), global::HotStuff.ClientProtocol.QueryRequest.Parser, new[]{ "Id", "Query", "LeastHeight", "Checkpoints", "LatestNonce" }, null, null, null, null),
@@ -161,7 +161,7 @@ namespace HotStuff.ClientProtocol {
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Push), global::HotStuff.ClientProtocol.Push.Parser, new[]{ "Id", "Page" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.PushedPage), global::HotStuff.ClientProtocol.PushedPage.Parser, new[]{ "Epoch", "Topic", "After", "Height", "Page", "Session", "HistoryId" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusRequest), global::HotStuff.ClientProtocol.StatusRequest.Parser, new[]{ "Id", "IncludeDigest", "IncludeEvidence", "IncludePendingEpoch" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusReply), global::HotStuff.ClientProtocol.StatusReply.Parser, new[]{ "Id", "View", "Leader", "CommittedHeight", "ExecutedHeight", "LockedView", "HighQcView", "PeersProven", "PendingCommands", "Timeouts", "Blocks", "CommandsExecuted", "Duplicates", "StateDigest", "Version", "UptimeMs", "CpuSeconds", "RssBytes", "OpsMembers", "CheckpointHeight", "OldestHeight", "BlocksFetched", "SnapshotsFetched", "EvidenceCount", "Evidence", "DivergedAt", "CpuUserSeconds", "RssPeakBytes", "GcPauseUs", "GcCount", "AllocatedBytes", "PeerBytesSent", "PeerBytesReceived", "ClientBytesSent", "ClientBytesReceived", "Flushes", "RulesVersion", "PendingEpoch", "DroppedDraft", "LatestTypedFormat", "Epoch", "OnlyFollows", "Floor", "HighestCertified", "Remembering", "Stopping", "Condition", "SlowMembers", "ClockMs", "HungKind", "HungName", "HungMember", "HungHeight" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusReply), global::HotStuff.ClientProtocol.StatusReply.Parser, new[]{ "Id", "View", "Leader", "CommittedHeight", "ExecutedHeight", "LockedView", "HighQcView", "PeersProven", "PendingCommands", "Timeouts", "Blocks", "CommandsExecuted", "Duplicates", "StateDigest", "Version", "UptimeMs", "CpuSeconds", "RssBytes", "OpsMembers", "CheckpointHeight", "OldestHeight", "BlocksFetched", "SnapshotsFetched", "EvidenceCount", "Evidence", "DivergedAt", "CpuUserSeconds", "RssPeakBytes", "GcPauseUs", "GcCount", "AllocatedBytes", "PeerBytesSent", "PeerBytesReceived", "ClientBytesSent", "ClientBytesReceived", "Flushes", "RulesVersion", "PendingEpoch", "DroppedDraft", "LatestTypedFormat", "Epoch", "OnlyFollows", "Floor", "HighestCertified", "Remembering", "Stopping", "Condition", "SlowValidators", "ClockMs", "HungKind", "HungName", "HungMember", "HungHeight" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.EpochBegan), global::HotStuff.ClientProtocol.EpochBegan.Parser, new[]{ "Epoch" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.HandoversRequest), global::HotStuff.ClientProtocol.HandoversRequest.Parser, new[]{ "Since" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Handovers), global::HotStuff.ClientProtocol.Handovers.Parser, new[]{ "Encoded" }, null, null, null, null),
@@ -1589,8 +1589,8 @@ namespace HotStuff.ClientProtocol {
       f_ = other.f_;
       maxCommandBytes_ = other.maxCommandBytes_;
       window_ = other.window_;
-      maxSegmentCommands_ = other.maxSegmentCommands_;
-      maxSegmentBytes_ = other.maxSegmentBytes_;
+      maxBatchCommands_ = other.maxBatchCommands_;
+      maxBatchBytes_ = other.maxBatchBytes_;
       version_ = other.version_;
       height_ = other.height_;
       nonce_ = other.nonce_;
@@ -1673,30 +1673,30 @@ namespace HotStuff.ClientProtocol {
       }
     }
 
-    /// <summary>Field number for the "max_segment_commands" field.</summary>
-    public const int MaxSegmentCommandsFieldNumber = 6;
-    private uint maxSegmentCommands_;
+    /// <summary>Field number for the "max_batch_commands" field.</summary>
+    public const int MaxBatchCommandsFieldNumber = 6;
+    private uint maxBatchCommands_;
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
-    public uint MaxSegmentCommands {
-      get { return maxSegmentCommands_; }
+    public uint MaxBatchCommands {
+      get { return maxBatchCommands_; }
       set {
-        maxSegmentCommands_ = value;
+        maxBatchCommands_ = value;
       }
     }
 
-    /// <summary>Field number for the "max_segment_bytes" field.</summary>
-    public const int MaxSegmentBytesFieldNumber = 7;
-    private uint maxSegmentBytes_;
+    /// <summary>Field number for the "max_batch_bytes" field.</summary>
+    public const int MaxBatchBytesFieldNumber = 7;
+    private uint maxBatchBytes_;
     /// <summary>
-    /// maximum size of an encoded segment
+    /// maximum size of an encoded batch
     /// </summary>
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
-    public uint MaxSegmentBytes {
-      get { return maxSegmentBytes_; }
+    public uint MaxBatchBytes {
+      get { return maxBatchBytes_; }
       set {
-        maxSegmentBytes_ = value;
+        maxBatchBytes_ = value;
       }
     }
 
@@ -1911,8 +1911,8 @@ namespace HotStuff.ClientProtocol {
       if (F != other.F) return false;
       if (MaxCommandBytes != other.MaxCommandBytes) return false;
       if (Window != other.Window) return false;
-      if (MaxSegmentCommands != other.MaxSegmentCommands) return false;
-      if (MaxSegmentBytes != other.MaxSegmentBytes) return false;
+      if (MaxBatchCommands != other.MaxBatchCommands) return false;
+      if (MaxBatchBytes != other.MaxBatchBytes) return false;
       if (Version != other.Version) return false;
       if (Height != other.Height) return false;
       if (Nonce != other.Nonce) return false;
@@ -1938,8 +1938,8 @@ namespace HotStuff.ClientProtocol {
       if (F != 0) hash ^= F.GetHashCode();
       if (MaxCommandBytes != 0) hash ^= MaxCommandBytes.GetHashCode();
       if (Window != 0) hash ^= Window.GetHashCode();
-      if (MaxSegmentCommands != 0) hash ^= MaxSegmentCommands.GetHashCode();
-      if (MaxSegmentBytes != 0) hash ^= MaxSegmentBytes.GetHashCode();
+      if (MaxBatchCommands != 0) hash ^= MaxBatchCommands.GetHashCode();
+      if (MaxBatchBytes != 0) hash ^= MaxBatchBytes.GetHashCode();
       if (Version.Length != 0) hash ^= Version.GetHashCode();
       if (Height != 0UL) hash ^= Height.GetHashCode();
       if (Nonce.Length != 0) hash ^= Nonce.GetHashCode();
@@ -1991,13 +1991,13 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(40);
         output.WriteUInt32(Window);
       }
-      if (MaxSegmentCommands != 0) {
+      if (MaxBatchCommands != 0) {
         output.WriteRawTag(48);
-        output.WriteUInt32(MaxSegmentCommands);
+        output.WriteUInt32(MaxBatchCommands);
       }
-      if (MaxSegmentBytes != 0) {
+      if (MaxBatchBytes != 0) {
         output.WriteRawTag(56);
-        output.WriteUInt32(MaxSegmentBytes);
+        output.WriteUInt32(MaxBatchBytes);
       }
       if (Version.Length != 0) {
         output.WriteRawTag(66);
@@ -2078,13 +2078,13 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(40);
         output.WriteUInt32(Window);
       }
-      if (MaxSegmentCommands != 0) {
+      if (MaxBatchCommands != 0) {
         output.WriteRawTag(48);
-        output.WriteUInt32(MaxSegmentCommands);
+        output.WriteUInt32(MaxBatchCommands);
       }
-      if (MaxSegmentBytes != 0) {
+      if (MaxBatchBytes != 0) {
         output.WriteRawTag(56);
-        output.WriteUInt32(MaxSegmentBytes);
+        output.WriteUInt32(MaxBatchBytes);
       }
       if (Version.Length != 0) {
         output.WriteRawTag(66);
@@ -2160,11 +2160,11 @@ namespace HotStuff.ClientProtocol {
       if (Window != 0) {
         size += 1 + pb::CodedOutputStream.ComputeUInt32Size(Window);
       }
-      if (MaxSegmentCommands != 0) {
-        size += 1 + pb::CodedOutputStream.ComputeUInt32Size(MaxSegmentCommands);
+      if (MaxBatchCommands != 0) {
+        size += 1 + pb::CodedOutputStream.ComputeUInt32Size(MaxBatchCommands);
       }
-      if (MaxSegmentBytes != 0) {
-        size += 1 + pb::CodedOutputStream.ComputeUInt32Size(MaxSegmentBytes);
+      if (MaxBatchBytes != 0) {
+        size += 1 + pb::CodedOutputStream.ComputeUInt32Size(MaxBatchBytes);
       }
       if (Version.Length != 0) {
         size += 1 + pb::CodedOutputStream.ComputeStringSize(Version);
@@ -2230,11 +2230,11 @@ namespace HotStuff.ClientProtocol {
       if (other.Window != 0) {
         Window = other.Window;
       }
-      if (other.MaxSegmentCommands != 0) {
-        MaxSegmentCommands = other.MaxSegmentCommands;
+      if (other.MaxBatchCommands != 0) {
+        MaxBatchCommands = other.MaxBatchCommands;
       }
-      if (other.MaxSegmentBytes != 0) {
-        MaxSegmentBytes = other.MaxSegmentBytes;
+      if (other.MaxBatchBytes != 0) {
+        MaxBatchBytes = other.MaxBatchBytes;
       }
       if (other.Version.Length != 0) {
         Version = other.Version;
@@ -2313,11 +2313,11 @@ namespace HotStuff.ClientProtocol {
             break;
           }
           case 48: {
-            MaxSegmentCommands = input.ReadUInt32();
+            MaxBatchCommands = input.ReadUInt32();
             break;
           }
           case 56: {
-            MaxSegmentBytes = input.ReadUInt32();
+            MaxBatchBytes = input.ReadUInt32();
             break;
           }
           case 66: {
@@ -2412,11 +2412,11 @@ namespace HotStuff.ClientProtocol {
             break;
           }
           case 48: {
-            MaxSegmentCommands = input.ReadUInt32();
+            MaxBatchCommands = input.ReadUInt32();
             break;
           }
           case 56: {
-            MaxSegmentBytes = input.ReadUInt32();
+            MaxBatchBytes = input.ReadUInt32();
             break;
           }
           case 66: {
@@ -3139,7 +3139,7 @@ namespace HotStuff.ClientProtocol {
   }
 
   /// <summary>
-  /// Client: an encoded CommandSegment, whose client id is the Hello's or the open session's.
+  /// Client: an encoded CommandBatch, whose client id is the Hello's or the open session's.
   /// </summary>
   [global::System.Diagnostics.DebuggerDisplayAttribute("{ToString(),nq}")]
   internal sealed partial class Submit : pb::IMessage<Submit>
@@ -3176,7 +3176,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public Submit(Submit other) : this() {
-      segment_ = other.segment_;
+      batch_ = other.batch_;
       retry_ = other.retry_;
       tracedSequence_ = other.tracedSequence_;
       traceParent_ = other.traceParent_;
@@ -3189,15 +3189,15 @@ namespace HotStuff.ClientProtocol {
       return new Submit(this);
     }
 
-    /// <summary>Field number for the "segment" field.</summary>
-    public const int SegmentFieldNumber = 1;
-    private pb::ByteString segment_ = pb::ByteString.Empty;
+    /// <summary>Field number for the "batch" field.</summary>
+    public const int BatchFieldNumber = 1;
+    private pb::ByteString batch_ = pb::ByteString.Empty;
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
-    public pb::ByteString Segment {
-      get { return segment_; }
+    public pb::ByteString Batch {
+      get { return batch_; }
       set {
-        segment_ = pb::ProtoPreconditions.CheckNotNull(value, "value");
+        batch_ = pb::ProtoPreconditions.CheckNotNull(value, "value");
       }
     }
 
@@ -3220,7 +3220,7 @@ namespace HotStuff.ClientProtocol {
     public const int TracedSequenceFieldNumber = 10;
     private ulong tracedSequence_;
     /// <summary>
-    /// Instead of a segment: the span to which one of the session's next commands belongs. A hint that gets no response.
+    /// Instead of a batch: the span to which one of the session's next commands belongs. A hint that gets no response.
     /// </summary>
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
@@ -3261,7 +3261,7 @@ namespace HotStuff.ClientProtocol {
       if (ReferenceEquals(other, this)) {
         return true;
       }
-      if (Segment != other.Segment) return false;
+      if (Batch != other.Batch) return false;
       if (Retry != other.Retry) return false;
       if (TracedSequence != other.TracedSequence) return false;
       if (TraceParent != other.TraceParent) return false;
@@ -3272,7 +3272,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public override int GetHashCode() {
       int hash = 1;
-      if (Segment.Length != 0) hash ^= Segment.GetHashCode();
+      if (Batch.Length != 0) hash ^= Batch.GetHashCode();
       if (Retry != false) hash ^= Retry.GetHashCode();
       if (TracedSequence != 0UL) hash ^= TracedSequence.GetHashCode();
       if (TraceParent.Length != 0) hash ^= TraceParent.GetHashCode();
@@ -3294,9 +3294,9 @@ namespace HotStuff.ClientProtocol {
     #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
       output.WriteRawMessage(this);
     #else
-      if (Segment.Length != 0) {
+      if (Batch.Length != 0) {
         output.WriteRawTag(10);
-        output.WriteBytes(Segment);
+        output.WriteBytes(Batch);
       }
       if (Retry != false) {
         output.WriteRawTag(16);
@@ -3320,9 +3320,9 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     void pb::IBufferMessage.InternalWriteTo(ref pb::WriteContext output) {
-      if (Segment.Length != 0) {
+      if (Batch.Length != 0) {
         output.WriteRawTag(10);
-        output.WriteBytes(Segment);
+        output.WriteBytes(Batch);
       }
       if (Retry != false) {
         output.WriteRawTag(16);
@@ -3346,8 +3346,8 @@ namespace HotStuff.ClientProtocol {
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public int CalculateSize() {
       int size = 0;
-      if (Segment.Length != 0) {
-        size += 1 + pb::CodedOutputStream.ComputeBytesSize(Segment);
+      if (Batch.Length != 0) {
+        size += 1 + pb::CodedOutputStream.ComputeBytesSize(Batch);
       }
       if (Retry != false) {
         size += 1 + 1;
@@ -3370,8 +3370,8 @@ namespace HotStuff.ClientProtocol {
       if (other == null) {
         return;
       }
-      if (other.Segment.Length != 0) {
-        Segment = other.Segment;
+      if (other.Batch.Length != 0) {
+        Batch = other.Batch;
       }
       if (other.Retry != false) {
         Retry = other.Retry;
@@ -3402,7 +3402,7 @@ namespace HotStuff.ClientProtocol {
             _unknownFields = pb::UnknownFieldSet.MergeFieldFrom(_unknownFields, input);
             break;
           case 10: {
-            Segment = input.ReadBytes();
+            Batch = input.ReadBytes();
             break;
           }
           case 16: {
@@ -3437,7 +3437,7 @@ namespace HotStuff.ClientProtocol {
             _unknownFields = pb::UnknownFieldSet.MergeFieldFrom(_unknownFields, ref input);
             break;
           case 10: {
-            Segment = input.ReadBytes();
+            Batch = input.ReadBytes();
             break;
           }
           case 16: {
@@ -3460,9 +3460,9 @@ namespace HotStuff.ClientProtocol {
   }
 
   /// <summary>
-  /// Replica: results of executed segments. The signature is by the replica's identity key over
-  /// SignedBytes.Reply(chain, replica, client, SegmentResults.DigestOf(segments)); in version 2 over
-  /// SignedBytes.Reply(chain, epoch, replica, client, SegmentResults.ReceiptsOf(segments)).
+  /// Replica: results of executed batches. The signature is by the replica's identity key over
+  /// SignedBytes.Reply(chain, replica, client, BatchResults.DigestOf(batches)); in version 2 over
+  /// SignedBytes.Reply(chain, epoch, replica, client, BatchResults.ReceiptsOf(batches)).
   /// </summary>
   [global::System.Diagnostics.DebuggerDisplayAttribute("{ToString(),nq}")]
   internal sealed partial class Replies : pb::IMessage<Replies>
@@ -3502,7 +3502,7 @@ namespace HotStuff.ClientProtocol {
     public Replies(Replies other) : this() {
       _hasBits0 = other._hasBits0;
       replica_ = other.replica_;
-      segments_ = other.segments_.Clone();
+      batches_ = other.batches_.Clone();
       signature_ = other.signature_;
       nextProposer_ = other.nextProposer_;
       epoch_ = other.epoch_;
@@ -3529,15 +3529,15 @@ namespace HotStuff.ClientProtocol {
       }
     }
 
-    /// <summary>Field number for the "segments" field.</summary>
-    public const int SegmentsFieldNumber = 2;
-    private static readonly pb::FieldCodec<global::HotStuff.ClientProtocol.SegmentResult> _repeated_segments_codec
-        = pb::FieldCodec.ForMessage(18, global::HotStuff.ClientProtocol.SegmentResult.Parser);
-    private readonly pbc::RepeatedField<global::HotStuff.ClientProtocol.SegmentResult> segments_ = new pbc::RepeatedField<global::HotStuff.ClientProtocol.SegmentResult>();
+    /// <summary>Field number for the "batches" field.</summary>
+    public const int BatchesFieldNumber = 2;
+    private static readonly pb::FieldCodec<global::HotStuff.ClientProtocol.BatchResult> _repeated_batches_codec
+        = pb::FieldCodec.ForMessage(18, global::HotStuff.ClientProtocol.BatchResult.Parser);
+    private readonly pbc::RepeatedField<global::HotStuff.ClientProtocol.BatchResult> batches_ = new pbc::RepeatedField<global::HotStuff.ClientProtocol.BatchResult>();
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
-    public pbc::RepeatedField<global::HotStuff.ClientProtocol.SegmentResult> Segments {
-      get { return segments_; }
+    public pbc::RepeatedField<global::HotStuff.ClientProtocol.BatchResult> Batches {
+      get { return batches_; }
     }
 
     /// <summary>Field number for the "signature" field.</summary>
@@ -3616,7 +3616,7 @@ namespace HotStuff.ClientProtocol {
     public const int IsTreeFieldNumber = 7;
     private bool isTree_;
     /// <summary>
-    /// there is one segment, and the digest of its ReceiptTree is signed in place of its own
+    /// there is one batch, and the digest of its ReceiptTree is signed in place of its own
     /// </summary>
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
@@ -3643,7 +3643,7 @@ namespace HotStuff.ClientProtocol {
         return true;
       }
       if (Replica != other.Replica) return false;
-      if(!segments_.Equals(other.segments_)) return false;
+      if(!batches_.Equals(other.batches_)) return false;
       if (Signature != other.Signature) return false;
       if (NextProposer != other.NextProposer) return false;
       if (Epoch != other.Epoch) return false;
@@ -3657,7 +3657,7 @@ namespace HotStuff.ClientProtocol {
     public override int GetHashCode() {
       int hash = 1;
       if (Replica != 0) hash ^= Replica.GetHashCode();
-      hash ^= segments_.GetHashCode();
+      hash ^= batches_.GetHashCode();
       if (Signature.Length != 0) hash ^= Signature.GetHashCode();
       if (HasNextProposer) hash ^= NextProposer.GetHashCode();
       if (Epoch != 0UL) hash ^= Epoch.GetHashCode();
@@ -3685,7 +3685,7 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(8);
         output.WriteUInt32(Replica);
       }
-      segments_.WriteTo(output, _repeated_segments_codec);
+      batches_.WriteTo(output, _repeated_batches_codec);
       if (Signature.Length != 0) {
         output.WriteRawTag(26);
         output.WriteBytes(Signature);
@@ -3720,7 +3720,7 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(8);
         output.WriteUInt32(Replica);
       }
-      segments_.WriteTo(ref output, _repeated_segments_codec);
+      batches_.WriteTo(ref output, _repeated_batches_codec);
       if (Signature.Length != 0) {
         output.WriteRawTag(26);
         output.WriteBytes(Signature);
@@ -3754,7 +3754,7 @@ namespace HotStuff.ClientProtocol {
       if (Replica != 0) {
         size += 1 + pb::CodedOutputStream.ComputeUInt32Size(Replica);
       }
-      size += segments_.CalculateSize(_repeated_segments_codec);
+      size += batches_.CalculateSize(_repeated_batches_codec);
       if (Signature.Length != 0) {
         size += 1 + pb::CodedOutputStream.ComputeBytesSize(Signature);
       }
@@ -3785,7 +3785,7 @@ namespace HotStuff.ClientProtocol {
       if (other.Replica != 0) {
         Replica = other.Replica;
       }
-      segments_.Add(other.segments_);
+      batches_.Add(other.batches_);
       if (other.Signature.Length != 0) {
         Signature = other.Signature;
       }
@@ -3825,7 +3825,7 @@ namespace HotStuff.ClientProtocol {
             break;
           }
           case 18: {
-            segments_.AddEntriesFrom(input, _repeated_segments_codec);
+            batches_.AddEntriesFrom(input, _repeated_batches_codec);
             break;
           }
           case 26: {
@@ -3872,7 +3872,7 @@ namespace HotStuff.ClientProtocol {
             break;
           }
           case 18: {
-            segments_.AddEntriesFrom(ref input, _repeated_segments_codec);
+            batches_.AddEntriesFrom(ref input, _repeated_batches_codec);
             break;
           }
           case 26: {
@@ -3903,16 +3903,16 @@ namespace HotStuff.ClientProtocol {
   }
 
   [global::System.Diagnostics.DebuggerDisplayAttribute("{ToString(),nq}")]
-  internal sealed partial class SegmentResult : pb::IMessage<SegmentResult>
+  internal sealed partial class BatchResult : pb::IMessage<BatchResult>
   #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
       , pb::IBufferMessage
   #endif
   {
-    private static readonly pb::MessageParser<SegmentResult> _parser = new pb::MessageParser<SegmentResult>(() => new SegmentResult());
+    private static readonly pb::MessageParser<BatchResult> _parser = new pb::MessageParser<BatchResult>(() => new BatchResult());
     private pb::UnknownFieldSet _unknownFields;
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
-    public static pb::MessageParser<SegmentResult> Parser { get { return _parser; } }
+    public static pb::MessageParser<BatchResult> Parser { get { return _parser; } }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
@@ -3928,7 +3928,7 @@ namespace HotStuff.ClientProtocol {
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
-    public SegmentResult() {
+    public BatchResult() {
       OnConstruction();
     }
 
@@ -3936,7 +3936,7 @@ namespace HotStuff.ClientProtocol {
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
-    public SegmentResult(SegmentResult other) : this() {
+    public BatchResult(BatchResult other) : this() {
       firstSequence_ = other.firstSequence_;
       count_ = other.count_;
       results_ = other.results_;
@@ -3947,8 +3947,8 @@ namespace HotStuff.ClientProtocol {
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
-    public SegmentResult Clone() {
-      return new SegmentResult(this);
+    public BatchResult Clone() {
+      return new BatchResult(this);
     }
 
     /// <summary>Field number for the "first_sequence" field.</summary>
@@ -3979,7 +3979,7 @@ namespace HotStuff.ClientProtocol {
     public const int ResultsFieldNumber = 3;
     private pb::ByteString results_ = pb::ByteString.Empty;
     /// <summary>
-    /// SegmentResults.Encoded
+    /// BatchResults.Encoded
     /// </summary>
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
@@ -4009,7 +4009,7 @@ namespace HotStuff.ClientProtocol {
     public const int CommandsFieldNumber = 5;
     private pb::ByteString commands_ = pb::ByteString.Empty;
     /// <summary>
-    /// version 2: 32 bytes, CommandSegment.BodyDigest of the executed commands; empty if no longer known
+    /// version 2: 32 bytes, CommandBatch.BodyDigest of the executed commands; empty if no longer known
     /// </summary>
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
@@ -4023,12 +4023,12 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public override bool Equals(object other) {
-      return Equals(other as SegmentResult);
+      return Equals(other as BatchResult);
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
-    public bool Equals(SegmentResult other) {
+    public bool Equals(BatchResult other) {
       if (ReferenceEquals(other, null)) {
         return false;
       }
@@ -4153,7 +4153,7 @@ namespace HotStuff.ClientProtocol {
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
-    public void MergeFrom(SegmentResult other) {
+    public void MergeFrom(BatchResult other) {
       if (other == null) {
         return;
       }
@@ -4391,7 +4391,7 @@ namespace HotStuff.ClientProtocol {
     public const int CommandsFieldNumber = 7;
     private pb::ByteString commands_ = pb::ByteString.Empty;
     /// <summary>
-    /// version 2: 32 bytes, CommandSegment.BodyDigest of the rejected commands
+    /// version 2: 32 bytes, CommandBatch.BodyDigest of the rejected commands
     /// </summary>
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
@@ -8611,7 +8611,7 @@ namespace HotStuff.ClientProtocol {
       remembering_ = other.remembering_;
       stopping_ = other.stopping_;
       condition_ = other.condition_;
-      slowMembers_ = other.slowMembers_.Clone();
+      slowValidators_ = other.slowValidators_.Clone();
       clockMs_ = other.clockMs_;
       hungKind_ = other.hungKind_;
       hungName_ = other.hungName_;
@@ -9240,18 +9240,18 @@ namespace HotStuff.ClientProtocol {
       }
     }
 
-    /// <summary>Field number for the "slow_members" field.</summary>
-    public const int SlowMembersFieldNumber = 67;
-    private static readonly pb::FieldCodec<uint> _repeated_slowMembers_codec
+    /// <summary>Field number for the "slow_validators" field.</summary>
+    public const int SlowValidatorsFieldNumber = 67;
+    private static readonly pb::FieldCodec<uint> _repeated_slowValidators_codec
         = pb::FieldCodec.ForUInt32(538);
-    private readonly pbc::RepeatedField<uint> slowMembers_ = new pbc::RepeatedField<uint>();
+    private readonly pbc::RepeatedField<uint> slowValidators_ = new pbc::RepeatedField<uint>();
     /// <summary>
     /// the validators that the replica finds slow as leaders
     /// </summary>
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
-    public pbc::RepeatedField<uint> SlowMembers {
-      get { return slowMembers_; }
+    public pbc::RepeatedField<uint> SlowValidators {
+      get { return slowValidators_; }
     }
 
     /// <summary>Field number for the "clock_ms" field.</summary>
@@ -9382,7 +9382,7 @@ namespace HotStuff.ClientProtocol {
       if (Remembering != other.Remembering) return false;
       if (Stopping != other.Stopping) return false;
       if (Condition != other.Condition) return false;
-      if(!slowMembers_.Equals(other.slowMembers_)) return false;
+      if(!slowValidators_.Equals(other.slowValidators_)) return false;
       if (ClockMs != other.ClockMs) return false;
       if (HungKind != other.HungKind) return false;
       if (HungName != other.HungName) return false;
@@ -9442,7 +9442,7 @@ namespace HotStuff.ClientProtocol {
       if (Remembering != false) hash ^= Remembering.GetHashCode();
       if (Stopping != false) hash ^= Stopping.GetHashCode();
       if (Condition != 0) hash ^= Condition.GetHashCode();
-      hash ^= slowMembers_.GetHashCode();
+      hash ^= slowValidators_.GetHashCode();
       if (ClockMs != 0UL) hash ^= ClockMs.GetHashCode();
       if (HungKind != 0) hash ^= HungKind.GetHashCode();
       if (HungName.Length != 0) hash ^= HungName.GetHashCode();
@@ -9651,7 +9651,7 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(144, 4);
         output.WriteUInt32(Condition);
       }
-      slowMembers_.WriteTo(output, _repeated_slowMembers_codec);
+      slowValidators_.WriteTo(output, _repeated_slowValidators_codec);
       if (ClockMs != 0UL) {
         output.WriteRawTag(160, 4);
         output.WriteUInt64(ClockMs);
@@ -9867,7 +9867,7 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(144, 4);
         output.WriteUInt32(Condition);
       }
-      slowMembers_.WriteTo(ref output, _repeated_slowMembers_codec);
+      slowValidators_.WriteTo(ref output, _repeated_slowValidators_codec);
       if (ClockMs != 0UL) {
         output.WriteRawTag(160, 4);
         output.WriteUInt64(ClockMs);
@@ -10037,7 +10037,7 @@ namespace HotStuff.ClientProtocol {
       if (Condition != 0) {
         size += 2 + pb::CodedOutputStream.ComputeUInt32Size(Condition);
       }
-      size += slowMembers_.CalculateSize(_repeated_slowMembers_codec);
+      size += slowValidators_.CalculateSize(_repeated_slowValidators_codec);
       if (ClockMs != 0UL) {
         size += 2 + pb::CodedOutputStream.ComputeUInt64Size(ClockMs);
       }
@@ -10204,7 +10204,7 @@ namespace HotStuff.ClientProtocol {
       if (other.Condition != 0) {
         Condition = other.Condition;
       }
-      slowMembers_.Add(other.slowMembers_);
+      slowValidators_.Add(other.slowValidators_);
       if (other.ClockMs != 0UL) {
         ClockMs = other.ClockMs;
       }
@@ -10429,7 +10429,7 @@ namespace HotStuff.ClientProtocol {
           }
           case 538:
           case 536: {
-            slowMembers_.AddEntriesFrom(input, _repeated_slowMembers_codec);
+            slowValidators_.AddEntriesFrom(input, _repeated_slowValidators_codec);
             break;
           }
           case 544: {
@@ -10661,7 +10661,7 @@ namespace HotStuff.ClientProtocol {
           }
           case 538:
           case 536: {
-            slowMembers_.AddEntriesFrom(ref input, _repeated_slowMembers_codec);
+            slowValidators_.AddEntriesFrom(ref input, _repeated_slowValidators_codec);
             break;
           }
           case 544: {
@@ -11356,7 +11356,7 @@ namespace HotStuff.ClientProtocol {
     public const int ChangeFieldNumber = 2;
     private pb::ByteString change_ = pb::ByteString.Empty;
     /// <summary>
-    /// the encoded CommandSegment of NextEpoch.ToChange
+    /// the encoded CommandBatch of NextEpoch.ToChange
     /// </summary>
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
@@ -12676,4 +12676,4 @@ namespace HotStuff.ClientProtocol {
 }
 
 #endregion Designer generated code
-// 0a4396c8baeb4cbc50223c7af39193ebb3244b1c9933948fc3c5777c4106baa1 src/HotStuff.Client/ClientProtocol/proto/client.proto
+// 6149ac22a3b2ed3bd4b432f19102bc8036b254d514485f0665f08a8bcf6efe81 src/HotStuff.Client/ClientProtocol/proto/client.proto

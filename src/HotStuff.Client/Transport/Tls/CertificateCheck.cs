@@ -12,7 +12,7 @@ internal delegate bool IdentityCheck(ReplicaId replica, ReadOnlyMemory<byte> mes
 internal sealed class CertificateCheck(ChainId chain, ReplicaId? expected, IdentityCheck verify, TimeProvider time)
 {
     /// <summary>Optional shared secret, accepted in place of an identity signature.</summary>
-    public MemberSecret? Secret { get; init; }
+    public ManagementSecret? Secret { get; init; }
 
     /// <summary>The replica named by an accepted certificate; otherwise null.</summary>
     public ReplicaId? Replica => Accepted?.Replica;

@@ -19,7 +19,7 @@ internal sealed class OwnCertificate(ChainId chain, Func<IReplicaSigner?> signer
     internal Task Renewed { get; private set; } = Task.CompletedTask;
 
     /// <summary>Optional secret that the certificate also proves knowledge of.</summary>
-    public MemberSecret? Secret { get; init; }
+    public ManagementSecret? Secret { get; init; }
 
     /// <summary>The certificate for new connections.</summary>
     public SslStreamCertificateContext Current

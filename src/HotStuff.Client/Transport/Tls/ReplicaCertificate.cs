@@ -24,7 +24,7 @@ internal sealed record ReplicaCertificate(ChainId Chain, ReplicaId Replica, Date
 
     public byte[] Statement => SignedBytes.Certificate(Chain, Replica, Expiry.ToUnixTimeSeconds(), PublicKey);
 
-    public static X509Certificate2 Create(IReplicaSigner signer, ChainId chain, DateTimeOffset now, MemberSecret? secret = null) =>
+    public static X509Certificate2 Create(IReplicaSigner signer, ChainId chain, DateTimeOffset now, ManagementSecret? secret = null) =>
         SelfMadeCertificate.Create($"{signer.Replica}", now, (expiry, key) => secret is null
             ? [Sign(signer, chain, expiry, key)]
             : [Sign(signer, chain, expiry, key), secret.Prove(expiry, key)]);

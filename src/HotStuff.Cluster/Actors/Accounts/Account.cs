@@ -1,6 +1,6 @@
 using HotStuff.Consensus;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>The member that pays: the owner of a grant, or else an address. The default value stands for all unknown senders.</summary>
 internal readonly record struct Payer(string? Owner, CallerAddress Address = default);

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using HotStuff.Consensus;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>
 /// Gives every active member an equal share of the chain's capacity (docs/internals/commands-and-blocks.md, "Fair shares"). The client
@@ -85,7 +85,7 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
     }
 
     /// <summary>Charges a batch that a peer has sent; false if it must be dropped unverified. Its gateway still has it.</summary>
-    public bool TryAccept(ReplicaId peer, SegmentKey batch, double cost)
+    public bool TryAccept(ReplicaId peer, BatchKey batch, double cost)
     {
         var member = Sessions.TryGetValue(batch.Client, out var session) && batch.FirstSequence > session.Settled
             ? session.Payer
@@ -106,7 +106,7 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
     }
 
     /// <summary>Applies the history quota to a peer's verified batch. One that may be a replay never counts against its member.</summary>
-    public bool TryAcceptIntoHistory(ReplicaId peer, CommandSegment batch)
+    public bool TryAcceptIntoHistory(ReplicaId peer, CommandBatch batch)
     {
         var isNew = Sessions.TryGetValue(batch.Client, out var session) && batch.FirstSequence > Math.Max(session.Settled, session.Ordered);
         return History.TryAccept(peer, isNew ? session.Payer.Owner : null, batch);

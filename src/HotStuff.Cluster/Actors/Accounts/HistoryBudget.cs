@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>
 /// Keeps batches beyond a member's history quota out of this replica's mempool (docs/internals/commands-and-blocks.md, "The history
@@ -29,7 +29,7 @@ internal sealed class HistoryBudget(TimeProvider time)
 
     // No peer stands for this gateway's clients, and no owner for a peer's allowance.
     private readonly Dictionary<(ReplicaId? Peer, string? Owner), Tab> _tabs = [];
-    private readonly Dictionary<SegmentKey, List<Claim>> _claims = [];
+    private readonly Dictionary<BatchKey, List<Claim>> _claims = [];
     private long _sweptAt = time.GetTimestamp();
 
     /// <summary>The executor's latest ledger; null without a quota.</summary>
@@ -39,7 +39,7 @@ internal sealed class HistoryBudget(TimeProvider time)
     public int Gateways { get; set; } = 1;
 
     /// <summary>Claims room for a local client's batch. Each gateway may have 1/n of what the member has left in flight.</summary>
-    public bool TryAdmit(string? owner, CommandSegment batch)
+    public bool TryAdmit(string? owner, CommandBatch batch)
     {
         if (Ledger is not { } ledger)
             return true;
@@ -57,7 +57,7 @@ internal sealed class HistoryBudget(TimeProvider time)
     }
 
     /// <summary>Claims room for a peer's batch: that of its owner, if known, or else the peer's allowance.</summary>
-    public bool TryAccept(ReplicaId peer, string? owner, CommandSegment batch)
+    public bool TryAccept(ReplicaId peer, string? owner, CommandBatch batch)
     {
         if (Ledger is not { } ledger)
             return true;
@@ -69,7 +69,7 @@ internal sealed class HistoryBudget(TimeProvider time)
     }
 
     /// <summary>Ends the claims of a committed batch. <paramref name="payer"/> is the owner that the ledger has charged, if any.</summary>
-    public void Settle(SegmentKey batch, string? payer)
+    public void Settle(BatchKey batch, string? payer)
     {
         if (Ledger is not { } ledger)
             return;
@@ -118,7 +118,7 @@ internal sealed class HistoryBudget(TimeProvider time)
         CollectionsMarshal.GetValueRefOrAddDefault(_tabs, (peer, owner), out _) ??= new() { IsAllowance = owner is null };
 
     // The last batch may overdraw the room, so that a batch of any size gets through.
-    private bool TryClaim(Tab tab, CommandSegment batch, long room)
+    private bool TryClaim(Tab tab, CommandBatch batch, long room)
     {
         var bytes = batch.Encoded.Length + HistoryLedger.BlockOverhead;
         var claims = _claims.GetValueOrDefault(batch.Key) ?? [];

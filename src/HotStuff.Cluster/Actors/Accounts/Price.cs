@@ -1,7 +1,7 @@
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>What work costs a replica, in seconds. Only execution is measured; the other prices are typical values.</summary>
 internal static class Price
@@ -24,10 +24,10 @@ internal static class Price
     private const double Query = 20e-6;
     private const double Trace = 5e-6;
 
-    public static double Of(CommandSegment batch) => Batch + (Command * batch.Count) + (Byte * batch.Encoded.Length);
+    public static double Of(CommandBatch batch) => Batch + (Command * batch.Count) + (Byte * batch.Encoded.Length);
 
     /// <summary>Each reply builds its receipts again.</summary>
-    public static double Of(SegmentResults results) =>
+    public static double Of(BatchResults results) =>
         (Byte * results.Encoded.Length) + (results.MarkedBatch is null ? 0 : Receipt * results.Count);
 
     public static double OfQuery(long bytes, TimeSpan execution, bool isSigned) =>

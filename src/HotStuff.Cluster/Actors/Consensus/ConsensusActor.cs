@@ -118,7 +118,7 @@ internal sealed class ConsensusActor : UntypedActor
                 _setup.Epochs.RefreshPeers();
                 break;
             case ClientEvent client:
-                if (client.Event.PassedOn)
+                if (client.Event.IsForwarded)
                     _setup.Epochs.OnForwarded(client.Event, _interpreter.Peers);
                 Process(client.Event);
                 break;
@@ -261,7 +261,7 @@ internal sealed class ConsensusActor : UntypedActor
         ReportDisconnectedPeers(except: before);
         foreach (var peer in changed.ToCatchUp(before))
         {
-            var authenticated = new ReplicaEvent.PeerProven(peer);
+            var authenticated = new ReplicaEvent.PeerAuthenticated(peer);
             if (!_operated.Withholds(authenticated, ActorRefs.NoSender))
                 Process(authenticated);
             RemindOfRestores(peer);

@@ -13,7 +13,7 @@ internal sealed record VerifyAssembled(AssembledProposal Proposal) : IOwnedTraff
 {
     public TrafficOwner? Owner => new TrafficOwner(Proposal.From);
 
-    public int Bytes { get; } = Proposal.Segments.Sum(segment => segment.Encoded.Length);
+    public int Bytes { get; } = Proposal.Batches.Sum(batch => batch.Encoded.Length);
 }
 
 /// <summary>An event caused by a peer. The consensus mailbox bounds these.</summary>
@@ -44,7 +44,7 @@ internal sealed record ClientEvent(ReplicaEvent.CommandsArrived Event) : IClient
 
     TrafficOwner? IOwnedTraffic.Owner => Owner;
 
-    int IOwnedTraffic.Bytes => Event.Segments.Sum(segment => segment.Encoded.Length);
+    int IOwnedTraffic.Bytes => Event.Batches.Sum(batch => batch.Encoded.Length);
 }
 
 /// <summary>

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -111,7 +111,7 @@ internal sealed class CryptoActor : UntypedActor
     }
 
     private static bool MayBeInterrupted(InboundFrame frame) => frame.Size > BatchVerification.MaxBytesOfOneSlice
-        && frame.Manifest is Manifests.Proposal or Manifests.ForwardedProposal or Manifests.PassOn;
+        && frame.Manifest is Manifests.Proposal or Manifests.ForwardedProposal or Manifests.Forward;
 
     private void Check(VerifyAssembled assembled)
     {
@@ -209,19 +209,19 @@ internal sealed class CryptoActor : UntypedActor
 #pragma warning disable RS0030 // The snapshot actor asks the history, because the epoch may end while the message waits.
         CheckpointNotice notice => ForSnapshots(_setup.Verifier.Verify(notice.Certificate), notice.From),
 #pragma warning restore RS0030
-        PassOn passOn => passOn.Segments.Where(batch => IsPaidFor(batch, passOn.From)).ToList() is { Count: > 0 } paid
-            ? Checked(new BatchVerification(_setup.Verifier, paid), passOn.From, frame)
+        Forward forward => forward.Batches.Where(batch => IsPaidFor(batch, forward.From)).ToList() is { Count: > 0 } paid
+            ? Checked(new BatchVerification(_setup.Verifier, paid), forward.From, frame)
             : default,
-        DisseminationFrame { Message: LaneBatch batch } when !IsPaidFor(batch.Segment, message.From) => default,
+        DisseminationFrame { Message: LaneBatch batch } when !IsPaidFor(batch.Batch, message.From) => default,
         DisseminationFrame { Message: LaneBatch batch }
-            when _setup.Verifier.Verify(new Unverified<CommandSegment>(batch.Segment)).Reason is { } refusal => Outcome.Refused(refusal),
+            when _setup.Verifier.Verify(new Unverified<CommandBatch>(batch.Batch)).Reason is { } refusal => Outcome.Refused(refusal),
         DisseminationFrame dissemination =>
             ForConsensus(new ReplicaEvent.DisseminationReceived(dissemination.From, dissemination.Message), frame),
         ChecksumFrame => new Outcome(_setup.Checksums, message),
         _ => new Outcome(_setup.Sync, message),
     };
 
-    private bool IsPaidFor(CommandSegment batch, ReplicaId peer)
+    private bool IsPaidFor(CommandBatch batch, ReplicaId peer)
     {
         if (EpochChange.IsChange(batch) || _setup.Accounts.TryAccept(peer, batch.Key, Price.Of(batch)))
             return true;
@@ -259,7 +259,7 @@ internal sealed class CryptoActor : UntypedActor
             return Interrupt(cause, () => Checked(forwarded, from, cause));
         foreach (var refusal in forwarded.Refusals)
             _setup.Counters.Refused(refusal);
-        var arrived = new ReplicaEvent.CommandsArrived(forwarded.Authentic, PassedOn: true) { ForwardedBy = from };
+        var arrived = new ReplicaEvent.CommandsArrived(forwarded.Authentic, IsForwarded: true) { ForwardedBy = from };
         return new Outcome(_consensus, new ClientEvent(arrived) { Owner = cause.Owner });
     }
 

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using HotStuff.ClientProtocol;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>Joins the answers to one connection's queries, because a signature costs more than most queries. Thread-safe.</summary>
 internal sealed class AnswerBatcher(TimeProvider time, Func<FrameType, IMessage, bool> sendSigned)

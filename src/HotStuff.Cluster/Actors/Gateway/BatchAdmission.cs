@@ -3,7 +3,7 @@ using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>
 /// Accepts or rejects client batches, passes the accepted ones to consensus, and tracks them until they are answered or dropped. Only the
@@ -28,7 +28,7 @@ internal sealed class BatchAdmission
 
     private readonly GatewaySetup _setup;
     private readonly ConnectedClients _clients;
-    private readonly Action<CommandSegment> _lookUp;
+    private readonly Action<CommandBatch> _lookUp;
     private readonly KeyValuePair<string, object?> _tag;
     private readonly PendingLimit _pendingLimit;
     private readonly DenialBudget _denials;
@@ -40,7 +40,7 @@ internal sealed class BatchAdmission
     /// <paramref name="lookUp"/> asks the executor whether a batch has run, or else may run. Its answer leads to
     /// <see cref="Complete"/> or <see cref="OnNotExecuted"/>.
     /// </summary>
-    public BatchAdmission(GatewaySetup setup, ConnectedClients clients, Action<CommandSegment> lookUp)
+    public BatchAdmission(GatewaySetup setup, ConnectedClients clients, Action<CommandBatch> lookUp)
     {
         _setup = setup;
         _clients = clients;
@@ -59,65 +59,65 @@ internal sealed class BatchAdmission
 
     private HistoryBudget History => _setup.Accounts.History;
 
-    public void OnSubmitted(ClientConnection connection, CommandSegment segment, bool isRetry)
+    public void OnSubmitted(ClientConnection connection, CommandBatch batch, bool isRetry)
     {
-        var client = _clients.GetOrAdd(segment.Client, connection.Address);
-        if (client.Pending.TryGetValue(segment.Key, out var known))
+        var client = _clients.GetOrAdd(batch.Client, connection.Address);
+        if (client.Pending.TryGetValue(batch.Key, out var known))
         {
-            OnCopy(known, connection, segment, isRetry);
+            OnCopy(known, connection, batch, isRetry);
             return;
         }
 
         var sender = connection.Payer;
-        if (Consensus.IsNobody() || !_pendingLimit.TryTake(sender, segment))
+        if (Consensus.IsNobody() || !_pendingLimit.TryTake(sender, batch))
         {
-            RejectAsOverloaded(connection, segment);
-            connection.Release(segment);
+            RejectAsOverloaded(connection, batch);
+            connection.Release(batch);
             return;
         }
 
-        var batch = new GatewayBatch(segment, client, sender, _setup.Time.GetTimestamp())
+        var held = new GatewayBatch(batch, client, sender, _setup.Time.GetTimestamp())
         {
             Address = connection.Address,
             Connection = connection,
             IsRetry = isRetry,
         };
-        client.Pending.Add(segment.Key, batch);
+        client.Pending.Add(batch.Key, held);
         // Consensus ignores duplicates, so look up a possible duplicate's result in the client table first.
         // Until the executor has reported the client's highest sequence number, any batch may be a duplicate.
         var mayBeDuplicate =
-            isRetry || client.HighestExecuted is not { } highest || segment.FirstSequence <= highest || _committed.Contains(segment.Key);
-        if (mayBeDuplicate || (_setup.Limits.Authorities is not null && !client.MayWrite) || !History.TryAdmit(client.Owner, segment))
-            _lookUp(segment);
+            isRetry || client.HighestExecuted is not { } highest || batch.FirstSequence <= highest || _committed.Contains(batch.Key);
+        if (mayBeDuplicate || (_setup.Limits.Authorities is not null && !client.MayWrite) || !History.TryAdmit(client.Owner, batch))
+            _lookUp(batch);
         else
-            Queue.Add(batch);
+            Queue.Add(held);
     }
 
     /// <summary>Orders a batch after the executor has found no results for it, unless its sender lacks the rights.</summary>
-    public void OnNotExecuted(SegmentKey key, RightsVerdict? verdict)
+    public void OnNotExecuted(BatchKey key, RightsVerdict? verdict)
     {
-        if (FindPending(key) is not { } batch || (verdict is not null && !Admit(batch, verdict)))
+        if (FindPending(key) is not { } held || (verdict is not null && !Admit(held, verdict)))
             return;
         if (!_committed.Contains(key))
         {
-            Queue.Add(batch);
+            Queue.Add(held);
             return;
         }
 
         // The batch was committed, but its commands were rejected. The mempool probably ignores it, so it must not hold a scheduling slot.
-        batch.Connection?.ChargeOverhead(Price.OfRequest(batch.Segment.Encoded.Length));
-        RemovePending(batch);
-        Order(new ReplicaEvent.CommandsArrived([batch.Segment], PassedOn: false) { IsRetry = true });
+        held.Connection?.ChargeOverhead(Price.OfRequest(held.Batch.Encoded.Length));
+        RemovePending(held);
+        Order(new ReplicaEvent.CommandsArrived([held.Batch], IsForwarded: false) { IsRetry = true });
     }
 
     /// <summary>Rejects a batch that consensus had no capacity for.</summary>
-    public void OnRefused(CommandSegment segment)
+    public void OnRefused(CommandBatch batch)
     {
-        if (FindPending(segment.Key) is not { } batch)
+        if (FindPending(batch.Key) is not { } held)
             return;
-        RemovePending(batch);
-        if (batch.Connection is { } connection)
-            RejectAsOverloaded(connection, segment);
+        RemovePending(held);
+        if (held.Connection is { } connection)
+            RejectAsOverloaded(connection, batch);
     }
 
     /// <summary>Charges the members for executed batches, and for results from the client table.</summary>
@@ -128,11 +128,11 @@ internal sealed class BatchAdmission
         _setup.Accounts.ChargeBlocks((int)Math.Clamp(blocks, 0, MaxBlocksAtOnce));
         foreach (var (index, results) in executed.Results.Index())
         {
-            var key = new SegmentKey(results.Client, results.FirstSequence, results.Count);
-            var batch = FindPending(key);
+            var key = new BatchKey(results.Client, results.FirstSequence, results.Count);
+            var held = FindPending(key);
             if (index >= executed.Bills.Count)
             {
-                batch?.Connection?.ChargeOverhead(Price.OfRequest(batch.Segment.Encoded.Length) + Price.Of(results));
+                held?.Connection?.ChargeOverhead(Price.OfRequest(held.Batch.Encoded.Length) + Price.Of(results));
                 continue;
             }
 
@@ -140,10 +140,10 @@ internal sealed class BatchAdmission
             History.Settle(key, bill.HistoryPayer);
             _clients.NoteOrdered(key.Client, results.LastSequence);
             // Every replica has verified this gateway's batch in vain: nothing ran, or other commands with its numbers did.
-            if (batch is { AdmittedAt: not null } && results.Execution is { } execution
-                && (bill.IsReplay || execution.Commands != batch.Segment.BodyDigest))
+            if (held is { AdmittedAt: not null } && results.Execution is { } execution
+                && (bill.IsReplay || execution.Commands != held.Batch.BodyDigest))
             {
-                batch.Connection?.ChargeOverhead(Price.FullBatch);
+                held.Connection?.ChargeOverhead(Price.FullBatch);
             }
 
             if (!_committed.TryAdd(key) || bill.IsReplay)
@@ -151,25 +151,25 @@ internal sealed class BatchAdmission
             _clients.SetOwner(key.Client, bill.Owner);
             _clients.Find(key.Client)?.Measure(key.Count, bill.Execution);
             var member = bill.Owner is null ? _setup.Accounts.PayerOf(key.Client) : new Payer(bill.Owner);
-            _setup.Accounts.Charge(member, bill, wasAdmittedHere: batch?.AdmittedAt is not null);
+            _setup.Accounts.Charge(member, bill, wasAdmittedHere: held?.AdmittedAt is not null);
         }
     }
 
     /// <summary>Releases the pending batches that these results answer.</summary>
     /// <returns>The connections to send the results to: the client's subscribers, and any other connection that sent a batch.</returns>
-    public List<ClientConnection> Complete(GatewayClient client, List<SegmentResults> executed)
+    public List<ClientConnection> Complete(GatewayClient client, List<BatchResults> executed)
     {
         var recipients = client.Connections;
         foreach (var results in executed)
         {
             if (client.HighestExecuted is { } highest)
                 client.HighestExecuted = Math.Max(highest, results.LastSequence);
-            if (!client.Pending.TryGetValue(new SegmentKey(results.Client, results.FirstSequence, results.Count), out var answered))
+            if (!client.Pending.TryGetValue(new BatchKey(results.Client, results.FirstSequence, results.Count), out var answered))
                 continue;
             RemovePending(answered);
             RecordLatency(answered);
-            if (answered.IsGrantUnknown && WasAllowed(answered.Segment, results) && !History.IsUsedUp(client.Owner))
-                _denials.Refund(answered.Address, answered.Segment.Encoded.Length);
+            if (answered.IsGrantUnknown && WasAllowed(answered.Batch, results) && !History.IsUsedUp(client.Owner))
+                _denials.Refund(answered.Address, answered.Batch.Encoded.Length);
             if (answered.Connection is { } connection && !recipients.Contains(connection))
                 recipients = [.. recipients, connection];
         }
@@ -180,17 +180,17 @@ internal sealed class BatchAdmission
     /// <summary>Returns the reading credit of a connection's batches, and drops those that consensus has not received.</summary>
     public void OnDisconnected(GatewayClient client, ClientConnection connection)
     {
-        foreach (var batch in client.Pending.Values.Where(batch => batch.Connection == connection).ToList())
+        foreach (var held in client.Pending.Values.Where(held => held.Connection == connection).ToList())
         {
-            connection.Release(batch.Segment);
-            batch.Connection = null;
+            connection.Release(held.Batch);
+            held.Connection = null;
             // A submitted batch stays in the mempool, so it still counts against the limits. Otherwise reconnecting would evade every
             // limit.
-            if (batch.AdmittedAt is not null)
+            if (held.AdmittedAt is not null)
                 continue;
             // The next connection waits for this, and until it has shown a grant, its address pays.
-            _setup.Accounts.ChargeOverhead(new Payer(Owner: null, batch.Address), Price.Request);
-            RemovePending(batch);
+            _setup.Accounts.ChargeOverhead(new Payer(Owner: null, held.Address), Price.Request);
+            RemovePending(held);
         }
     }
 
@@ -201,24 +201,24 @@ internal sealed class BatchAdmission
         History.Sweep();
         foreach (var client in _clients.All)
         {
-            foreach (var batch in client.Pending.Values)
+            foreach (var held in client.Pending.Values)
             {
-                Queue.RemoveIfLost(batch);
-                var hasExpired = batch.Segment.ValidUntil < height;
+                Queue.RemoveIfLost(held);
+                var hasExpired = held.Batch.ValidUntil < height;
                 if (hasExpired)
-                    batch.Connection?.RejectAsExpired(batch.Segment);
-                if (hasExpired || _setup.Time.GetElapsedTime(batch.ArrivedAt) >= MaxPending)
-                    RemovePending(batch);
+                    held.Connection?.RejectAsExpired(held.Batch);
+                if (hasExpired || _setup.Time.GetElapsedTime(held.ArrivedAt) >= MaxPending)
+                    RemovePending(held);
             }
 
             _clients.Sweep(client);
         }
     }
 
-    private static void RejectAsOverloaded(ClientConnection connection, CommandSegment segment) =>
-        connection.TrySendRejected(segment, RejectReason.Overloaded, "this replica has too many pending commands", RetryAfter);
+    private static void RejectAsOverloaded(ClientConnection connection, CommandBatch batch) =>
+        connection.TrySendRejected(batch, RejectReason.Overloaded, "this replica has too many pending commands", RetryAfter);
 
-    private static bool WasAllowed(CommandSegment segment, SegmentResults results)
+    private static bool WasAllowed(CommandBatch batch, BatchResults results)
     {
         foreach (var result in results)
         {
@@ -226,91 +226,91 @@ internal sealed class BatchAdmission
                 return false;
         }
 
-        return results.Execution?.Commands == segment.BodyDigest;
+        return results.Execution?.Commands == batch.BodyDigest;
     }
 
     /// <summary>Returns whether a batch may be ordered, and rejects it if it lacks both the rights and the budget.</summary>
-    private bool Admit(GatewayBatch batch, RightsVerdict verdict)
+    private bool Admit(GatewayBatch held, RightsVerdict verdict)
     {
         // After reconnecting, a client can send other commands under the same numbers. Those get their own verdict.
-        if (verdict.Commands != batch.Segment.BodyDigest)
+        if (verdict.Commands != held.Batch.BodyDigest)
             return false;
-        batch.Client.MayWrite = verdict.Outcome == RightsOutcome.MayWrite;
-        _clients.SetOwner(batch.Client.Id, verdict.Owner);
-        if (batch.Place is not null)
+        held.Client.MayWrite = verdict.Outcome == RightsOutcome.MayWrite;
+        _clients.SetOwner(held.Client.Id, verdict.Owner);
+        if (held.Place is not null)
             return true;
         if (verdict.IsAllowed)
-            return AdmitWithinQuota(batch, verdict);
-        if (_denials.TrySpend(batch.Address, batch.Segment.Encoded.Length))
+            return AdmitWithinQuota(held, verdict);
+        if (_denials.TrySpend(held.Address, held.Batch.Encoded.Length))
         {
-            batch.IsGrantUnknown = verdict.Reason is RightsCommand.NoGrant;
+            held.IsGrantUnknown = verdict.Reason is RightsCommand.NoGrant;
             return true;
         }
 
-        RemovePending(batch);
-        batch.Connection?.RejectForRights(batch.Segment, verdict);
+        RemovePending(held);
+        held.Connection?.RejectForRights(held.Batch, verdict);
         return false;
     }
 
-    private bool AdmitWithinQuota(GatewayBatch batch, RightsVerdict verdict)
+    private bool AdmitWithinQuota(GatewayBatch held, RightsVerdict verdict)
     {
-        var segment = batch.Segment;
-        if (History.TryAdmit(verdict.Owner, segment))
+        var batch = held.Batch;
+        if (History.TryAdmit(verdict.Owner, batch))
             return true;
-        var isAboutRights = RightsReserve.Covers(segment);
-        if (isAboutRights && verdict.Grant is { } grant && _reserve.TrySpend(grant, segment.Encoded.Length))
+        var isAboutRights = RightsReserve.Covers(batch);
+        if (isAboutRights && verdict.Grant is { } grant && _reserve.TrySpend(grant, batch.Encoded.Length))
             return true;
 
-        RemovePending(batch);
+        RemovePending(held);
         // A client does not present its grant again after a denial, so that batch is only postponed.
         if (History.IsUsedUp(verdict.Owner) && !isAboutRights)
-            batch.Connection?.RejectForRights(segment, verdict with { Outcome = RightsOutcome.Denied, Reason = QuotaUsedUp });
+            held.Connection?.RejectForRights(batch, verdict with { Outcome = RightsOutcome.Denied, Reason = QuotaUsedUp });
         else
-            batch.Connection?.TrySendRejected(segment, RejectReason.Overloaded, QuotaUsedUp, RetryAfter);
+            held.Connection?.TrySendRejected(batch, RejectReason.Overloaded, QuotaUsedUp, RetryAfter);
         return false;
     }
 
     /// <summary>
     /// Handles another copy of a pending batch. The copy is charged to its sender and does not extend the batch's timeout.
     /// </summary>
-    private void OnCopy(GatewayBatch batch, ClientConnection connection, CommandSegment segment, bool isRetry)
+    private void OnCopy(GatewayBatch held, ClientConnection connection, CommandBatch batch, bool isRetry)
     {
-        var isConflict = segment.BodyDigest != batch.Segment.BodyDigest;
-        connection.ChargeOverhead(Math.Max(isConflict ? Price.FullBatch : 0, Price.OfRequest(segment.Encoded.Length)));
+        var isConflict = batch.BodyDigest != held.Batch.BodyDigest;
+        connection.ChargeOverhead(Math.Max(isConflict ? Price.FullBatch : 0, Price.OfRequest(batch.Encoded.Length)));
         // A conflicting batch of a different size would use capacity that was never reserved. The first batch wins.
-        var isSameSize = segment.Encoded.Length == batch.Segment.Encoded.Length;
-        if (isSameSize && batch.Connection is null)
-            batch.Connection = connection;
+        var isSameSize = batch.Encoded.Length == held.Batch.Encoded.Length;
+        if (isSameSize && held.Connection is null)
+            held.Connection = connection;
         else
-            connection.Release(segment);
+            connection.Release(batch);
         if (!isSameSize)
             return;
 
         // Other commands would evade the check of rights.
-        if (segment.ValidUntil > batch.Segment.ValidUntil && !isConflict)
-            batch.Segment = segment;
-        if (batch.IsRetry && !isRetry)
+        if (batch.ValidUntil > held.Batch.ValidUntil && !isConflict)
+            held.Batch = batch;
+        if (held.IsRetry && !isRetry)
         {
-            Queue.TakeOver(batch);
+            Queue.TakeOver(held);
         }
-        else if (_setup.Time.GetElapsedTime(batch.RepeatedAt) >= MinRepeatInterval)
+        else if (_setup.Time.GetElapsedTime(held.RepeatedAt) >= MinRepeatInterval)
         {
-            batch.RepeatedAt = _setup.Time.GetTimestamp();
-            _lookUp(batch.Segment);
+            held.RepeatedAt = _setup.Time.GetTimestamp();
+            _lookUp(held.Batch);
         }
     }
 
     private void Order(ReplicaEvent.CommandsArrived arrived) => Consensus.Tell(new ClientEvent(arrived));
 
-    private GatewayBatch? FindPending(SegmentKey key) => _clients.Find(key.Client)?.Pending.GetValueOrDefault(key);
+    private GatewayBatch? FindPending(BatchKey key) => _clients.Find(key.Client)?.Pending.GetValueOrDefault(key);
 
     /// <summary>Releases the batch's pending capacity, scheduling slot and reading credit.</summary>
-    private void RemovePending(GatewayBatch batch)
+    private void RemovePending(GatewayBatch held)
     {
-        batch.Client.Pending.Remove(batch.Segment.Key);
-        _pendingLimit.Release(batch.Sender, batch.Segment);
-        BatchQueue.Remove(batch);
-        batch.Connection?.Release(batch.Segment);
+        held.Client.Pending.Remove(held.Batch.Key);
+        _pendingLimit.Release(held.Sender, held.Batch);
+        BatchQueue.Remove(held);
+        held.Connection?.Release(held.Batch);
     }
 
     private void RecordLatency(GatewayBatch answered)
@@ -318,6 +318,6 @@ internal sealed class BatchAdmission
         var took = _setup.Time.GetElapsedTime(answered.ArrivedAt);
         if (NodeInstruments.CommitLatency.Enabled && _setup.RecordsMetrics)
             NodeInstruments.CommitLatency.Record(took.TotalSeconds, _tag);
-        _setup.Traces?.Received(answered.Segment, took);
+        _setup.Traces?.Received(answered.Batch, took);
     }
 }

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using HotStuff.Consensus;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>Holds each member's batches until its account has credit and its window has room. Its sessions take turns by cost.</summary>
 /// <remarks>
@@ -43,16 +43,16 @@ internal sealed class BatchQueue(Accounts accounts, TimeProvider time, Action<Re
     public void Add(GatewayBatch batch)
     {
         if (batch.AdmittedAt is not null)
-            order(new([batch.Segment], PassedOn: false) { IsRetry = batch.IsRetry });
+            order(new([batch.Batch], IsForwarded: false) { IsRetry = batch.IsRetry });
         if (batch.Place is not null)
             return;
-        var member = accounts.PayerOf(batch.Segment.Client);
+        var member = accounts.PayerOf(batch.Batch.Client);
         var windows = CollectionsMarshal.GetValueRefOrAddDefault(_windows, member, out _) ??= [];
-        var kind = (batch.IsRetry, IsExpensive: batch.Client.ExpectedTimeOf(batch.Segment.Count) > MaxCheap);
+        var kind = (batch.IsRetry, IsExpensive: batch.Client.ExpectedTimeOf(batch.Batch.Count) > MaxCheap);
         if (windows.Find(known => known.Kind == kind) is not { } window)
             windows.Add(window = new() { Kind = kind });
         batch.Place = (window, new(batch));
-        window.Waiting.Add(batch.Segment.Client, batch.Place.Value.Entry);
+        window.Waiting.Add(batch.Batch.Client, batch.Place.Value.Entry);
         Admit(member);
     }
 
@@ -100,7 +100,7 @@ internal sealed class BatchQueue(Accounts accounts, TimeProvider time, Action<Re
         foreach (var window in windows)
         {
             if (window.Waiting.Count > 0 && !_withoutCredit.Contains(member) && Fill(member, window) is { IsEmpty: false } admitted)
-                order(new(admitted, PassedOn: false) { IsRetry = window.Kind.IsRetry });
+                order(new(admitted, IsForwarded: false) { IsRetry = window.Kind.IsRetry });
             (waiting, inFlight) = (waiting + window.Waiting.Count, inFlight + window.InFlight.Count);
         }
 
@@ -109,21 +109,21 @@ internal sealed class BatchQueue(Accounts accounts, TimeProvider time, Action<Re
             _windows.Remove(member);
     }
 
-    private ImmutableArray<CommandSegment> Fill(Payer member, Window window)
+    private ImmutableArray<CommandBatch> Fill(Payer member, Window window)
     {
-        var admitted = ImmutableArray.CreateBuilder<CommandSegment>();
+        var admitted = ImmutableArray.CreateBuilder<CommandBatch>();
         while (window is { Waiting.Count: > 0, Load: < 1 } && accounts.HasCredit(member))
         {
             var (client, entry) = window.Waiting.Next();
             var cost = 0.0;
-            if (entry.Value is { Segment: var segment } batch)
+            if (entry.Value is { Batch: var batch } held)
             {
-                var execution = batch.Client.ExpectedTimeOf(segment.Count);
-                cost = Price.Of(segment) + execution;
-                accounts.ChargeAdmission(member, Price.Of(segment), batch.Client.Pending.Count);
-                window.Load += window.InFlight[batch] = LoadOf(member, segment, execution);
-                batch.AdmittedAt = window.AdmittedAt = time.GetTimestamp();
-                admitted.Add(segment);
+                var execution = held.Client.ExpectedTimeOf(batch.Count);
+                cost = Price.Of(batch) + execution;
+                accounts.ChargeAdmission(member, Price.Of(batch), held.Client.Pending.Count);
+                window.Load += window.InFlight[held] = LoadOf(member, batch, execution);
+                held.AdmittedAt = window.AdmittedAt = time.GetTimestamp();
+                admitted.Add(batch);
             }
 
             window.Waiting.Charge(client, TimeSpan.FromSeconds(cost));
@@ -135,9 +135,9 @@ internal sealed class BatchQueue(Accounts accounts, TimeProvider time, Action<Re
     }
 
     /// <summary>The part of a window that a batch takes.</summary>
-    private double LoadOf(Payer member, CommandSegment segment, double execution)
+    private double LoadOf(Payer member, CommandBatch batch, double execution)
     {
-        var blocks = Math.Max((double)segment.Count / Limits.MaxBlockCommands, (double)segment.Encoded.Length / Limits.MaxBlockBytes);
+        var blocks = Math.Max((double)batch.Count / Limits.MaxBlockCommands, (double)batch.Encoded.Length / Limits.MaxBlockBytes);
         var size = accounts.HasRivals(member) ? Math.Max(1.0 / MaxBatches, blocks / MaxBlocks) : 1.0 / MaxBatchesAlone;
         return Math.Max(size, execution * accounts.Gateways * _windows.Count / MaxExecution);
     }

@@ -7,7 +7,7 @@ using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>One client's connection. Sending is thread-safe and never blocks.</summary>
 /// <remarks>
@@ -110,14 +110,14 @@ internal sealed class ClientConnection
     /// Rejects a batch with a one-line text, but does not <see cref="Release"/> its credit. <paramref name="retryAfter"/> applies to
     /// <see cref="RejectReason.Overloaded"/> and <see cref="RejectReason.WindowFull"/>.
     /// </summary>
-    public bool TrySendRejected(CommandSegment segment, RejectReason reason, string text, TimeSpan retryAfter) =>
-        _outbox.TrySendRejected(segment, reason, text, retryAfter);
+    public bool TrySendRejected(CommandBatch batch, RejectReason reason, string text, TimeSpan retryAfter) =>
+        _outbox.TrySendRejected(batch, reason, text, retryAfter);
 
     /// <summary>Answers a status request.</summary>
     public bool TrySendStatus(long id, NodeStatus status) => _outbox.TrySendStatus(id, status);
 
     /// <summary>Returns the reading credit of an answered or abandoned batch from <see cref="IClientHandler.Submitted"/>.</summary>
-    public void Release(CommandSegment segment) => _credit.Release(segment.Count, segment.Encoded.Length);
+    public void Release(CommandBatch batch) => _credit.Release(batch.Count, batch.Encoded.Length);
 
     /// <summary>Closes the connection immediately. Idempotent.</summary>
     public void Close() => End(ClientDisconnect.Closed);
@@ -128,10 +128,10 @@ internal sealed class ClientConnection
 
     internal bool TrySendAnswer(ExecutorActor.Answered answer) => _outbox.TrySendAnswer(answer);
 
-    internal void RejectAsExpired(CommandSegment segment) => _outbox.RejectAsExpired(segment);
+    internal void RejectAsExpired(CommandBatch batch) => _outbox.RejectAsExpired(batch);
 
     /// <inheritdoc cref="ClientOutbox.RejectForRights"/>
-    internal void RejectForRights(CommandSegment segment, RightsVerdict verdict) => _outbox.RejectForRights(segment, verdict);
+    internal void RejectForRights(CommandBatch batch, RightsVerdict verdict) => _outbox.RejectForRights(batch, verdict);
 
     /// <inheritdoc cref="ClientOutbox.TellEpoch"/>
     internal void TellEpoch(Epoch current) => _outbox.TellEpoch(current);

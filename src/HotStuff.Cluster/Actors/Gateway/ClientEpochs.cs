@@ -5,7 +5,7 @@ using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>Serves epoch handovers to clients and accepts their epoch proposals. Thread-safe.</summary>
 internal sealed class ClientEpochs(Func<EpochConfiguration> current, Func<EpochChain> known, Func<NextEpoch, Objection?> propose)
@@ -52,7 +52,7 @@ internal sealed class ClientEpochs(Func<EpochConfiguration> current, Func<EpochC
     /// <returns>Why the epoch cannot begin yet; null if the proposal was submitted.</returns>
     public Objection? Propose(ReadOnlyMemory<byte> encoded)
     {
-        if (CommandSegment.TryRead(ref encoded, int.MaxValue) is not { } change || !encoded.IsEmpty || !EpochChange.IsChange(change))
+        if (CommandBatch.TryRead(ref encoded, int.MaxValue) is not { } change || !encoded.IsEmpty || !EpochChange.IsChange(change))
             return "it is not a valid proposal for an epoch";
         var epoch = Current;
         var expected = epoch.Epoch.Next;

@@ -4,7 +4,7 @@ using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>
 /// Answers a client's Hello, and authenticates the sessions that the client opens afterwards. Only the connection's reader uses it.
@@ -64,7 +64,7 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
         if (options.TimeProvider.GetElapsedTime(_openedAt) >= SessionPause)
             _sessionsInARow = 0;
         _openedAt = options.TimeProvider.GetTimestamp();
-        if (++_sessionsInARow > MaxSessionsInARow || open.SessionKey.Length != SegmentProof.KeySize)
+        if (++_sessionsInARow > MaxSessionsInARow || open.SessionKey.Length != BatchProof.KeySize)
             return ClientDisconnect.BadMessage;
 
         var statement = ConnectionStatements.OpenSession(options.Committee.Chain, options.Replica, client, _nonce);
@@ -103,8 +103,8 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
             F = (uint)committee.MaxFaulty,
             MaxCommandBytes = (uint)options.CurrentLimits.MaxCommandBytes,
             Window = (uint)options.CurrentLimits.ClientWindow,
-            MaxSegmentCommands = (uint)options.SegmentCommands,
-            MaxSegmentBytes = (uint)options.SegmentBytes,
+            MaxBatchCommands = (uint)options.BatchCommands,
+            MaxBatchBytes = (uint)options.BatchBytes,
             Version = options.Version,
             TracesPerSecond = (uint)(options.Traces?.PerAddress ?? 0),
             KnowsAddresses = options.Addresses is not null,

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using HotStuff.ClientProtocol;
 using HotStuff.Transport;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>
 /// The TCP listener for clients, which share no connections with replica traffic. Memory is bounded by the connection limit and each

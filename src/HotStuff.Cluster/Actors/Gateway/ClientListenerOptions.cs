@@ -4,12 +4,12 @@ using HotStuff.Crypto;
 using HotStuff.StateMachine;
 using HotStuff.Transport;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>Address and limits of the client port.</summary>
 internal sealed record ClientListenerOptions
 {
-    private const int SmallSegmentBytes = 128 * 1024;
+    private const int SmallBatchBytes = 128 * 1024;
 
     /// <summary>Chain and number of validators, for the Welcome.</summary>
     public required Committee Committee { get; init; }
@@ -48,10 +48,10 @@ internal sealed record ClientListenerOptions
     public int MaxConnections { get; init; } = 4096;
 
     /// <summary>Maximum commands in a client batch, capped by the block limit.</summary>
-    public int MaxSegmentCommands { get; init; } = 1024;
+    public int MaxBatchCommands { get; init; } = 1024;
 
     /// <summary>Maximum encoded bytes of a client batch, capped by the block limit.</summary>
-    public int MaxSegmentBytes { get; init; } = SmallSegmentBytes;
+    public int MaxBatchBytes { get; init; } = SmallBatchBytes;
 
     /// <summary>Bytes of unanswered requests and unread replies at which reading from a connection pauses.</summary>
     public int MaxHeldBytes { get; init; } = 4 * 1024 * 1024;
@@ -102,11 +102,11 @@ internal sealed record ClientListenerOptions
     internal int MaxQueryBytes => ExecutionRules.MaxQueryBytes(LargestLimits);
 
     /// <summary>The largest request of any epoch, in bytes. Clients still in an earlier epoch must get an answer.</summary>
-    internal int MaxMessageBytes => Math.Max(SegmentBytesIn(LargestLimits), MaxQueryBytes);
+    internal int MaxMessageBytes => Math.Max(BatchBytesIn(LargestLimits), MaxQueryBytes);
 
-    internal int SegmentCommands => Math.Min(MaxSegmentCommands, CurrentLimits.MaxBlockCommands);
+    internal int BatchCommands => Math.Min(MaxBatchCommands, CurrentLimits.MaxBlockCommands);
 
-    internal int SegmentBytes => SegmentBytesIn(CurrentLimits);
+    internal int BatchBytes => BatchBytesIn(CurrentLimits);
 
     private ProtocolLimits LargestLimits => Epochs?.Largest() ?? Limits;
 
@@ -116,15 +116,15 @@ internal sealed record ClientListenerOptions
     /// <remarks>
     /// A gateway sends a batch to all peers, so larger committees get smaller batches. The largest still fits one fragment.
     /// </remarks>
-    internal static int SegmentBytesOf(ProtocolLimits limits, int replicas) =>
+    internal static int BatchBytesOf(ProtocolLimits limits, int replicas) =>
         limits.Format.AllowsLargeBatches
-            ? Math.Max(SmallSegmentBytes, 3 * 255 * 1024 / Math.Max(3, replicas - 1))
-            : SmallSegmentBytes;
+            ? Math.Max(SmallBatchBytes, 3 * 255 * 1024 / Math.Max(3, replicas - 1))
+            : SmallBatchBytes;
 
-    private int SegmentBytesIn(ProtocolLimits limits)
+    private int BatchBytesIn(ProtocolLimits limits)
     {
-        var maxCommandBytes = limits.MaxCommandBytes + limits.SegmentOverhead + Varint.MaxSize;
-        return Math.Min(Math.Max(MaxSegmentBytes, maxCommandBytes), limits.MaxBlockBytes);
+        var maxCommandBytes = limits.MaxCommandBytes + limits.BatchOverhead + Varint.MaxSize;
+        return Math.Min(Math.Max(MaxBatchBytes, maxCommandBytes), limits.MaxBlockBytes);
     }
 }
 

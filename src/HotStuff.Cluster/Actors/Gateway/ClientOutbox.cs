@@ -4,7 +4,7 @@ using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>
 /// The sending side of a <see cref="ClientConnection"/>: it encodes, signs and queues the messages to the client. Any thread may send, and
@@ -89,38 +89,38 @@ internal sealed class ClientOutbox(
 
     public bool TrySendResults(Replies replies) => replies.CalculateSize() < Frame.MaxReplyBytes && TrySend(FrameType.Replies, replies);
 
-    public bool TrySendRejected(CommandSegment segment, RejectReason reason, string text, TimeSpan retryAfter)
+    public bool TrySendRejected(CommandBatch batch, RejectReason reason, string text, TimeSpan retryAfter)
     {
-        charge(Price.OfRequest(segment.Encoded.Length));
+        charge(Price.OfRequest(batch.Encoded.Length));
         var rejected = new Rejected
         {
-            FirstSequence = (ulong)segment.FirstSequence,
-            Count = (uint)segment.Count,
+            FirstSequence = (ulong)batch.FirstSequence,
+            Count = (uint)batch.Count,
             Reason = (Rejected.Types.Reason)reason,
             Text = text,
             RetryAfterMs = (uint)Math.Clamp(retryAfter.TotalMilliseconds, 0, int.MaxValue),
         };
         if (rejected.IsPostponement())
             return TrySend(FrameType.Rejected, rejected);
-        options.Clients.Bind(options, rejected, segment);
+        options.Clients.Bind(options, rejected, batch);
         return TrySendSigned(FrameType.Rejected, rejected);
     }
 
-    public void RejectAsExpired(CommandSegment segment) =>
-        TrySendRejected(segment, RejectReason.Expired, "the chain has passed the last height for these commands", TimeSpan.Zero);
+    public void RejectAsExpired(CommandBatch batch) =>
+        TrySendRejected(batch, RejectReason.Expired, "the chain has passed the last height for these commands", TimeSpan.Zero);
 
     /// <summary>Tells the client why a batch is not ordered, and which state says so.</summary>
-    public void RejectForRights(CommandSegment segment, RightsVerdict verdict)
+    public void RejectForRights(CommandBatch batch, RightsVerdict verdict)
     {
-        charge(Price.OfRequest(segment.Encoded.Length));
+        charge(Price.OfRequest(batch.Encoded.Length));
         TrySendSigned(FrameType.Rejected, new Rejected
         {
-            FirstSequence = (ulong)segment.FirstSequence,
-            Count = (uint)segment.Count,
+            FirstSequence = (ulong)batch.FirstSequence,
+            Count = (uint)batch.Count,
             Text = verdict.Reason,
             RetryAfterMs = RightsRetryMs,
             Height = (ulong)verdict.Height.Number,
-            Commands = WireValues.ToWire(segment.BodyDigest),
+            Commands = WireValues.ToWire(batch.BodyDigest),
             Rights = new LackingRights
             {
                 Epoch = (ulong)verdict.Epoch.Number,

@@ -1,6 +1,6 @@
 using HotStuff.Consensus;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>The client sessions that have a connection or an unanswered batch at a gateway. Only the gateway actor uses it.</summary>
 /// <param name="setup">The gateway's setup.</param>

@@ -1,4 +1,4 @@
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>Limits the batches that a gateway orders although it expects them to be denied. Only the gateway actor uses it.</summary>
 /// <remarks>

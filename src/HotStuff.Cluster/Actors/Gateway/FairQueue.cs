@@ -1,4 +1,4 @@
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>
 /// Serves the client with the least cost so far (start-time fair queueing). A new client starts at the virtual time, so it has neither debt

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Google.Protobuf;
 using HotStuff.Client;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
@@ -33,7 +33,7 @@ internal sealed class GatewayActor : UntypedActor
     {
         _describeNode = setup.DescribeNode;
         _clients = new ConnectedClients(setup, id => _executor.Tell(new ExecutorActor.HighestOf(id)));
-        _batches = new BatchAdmission(setup, _clients, segment => _executor.Tell(new ExecutorActor.LookUpResults(segment)));
+        _batches = new BatchAdmission(setup, _clients, batch => _executor.Tell(new ExecutorActor.LookUpResults(batch)));
         _results = new ResultSender(
             new(setup.Chain, setup.Limits.HistoryId), setup.Limits.Format, setup.Signer, setup.Epoch, setup.Traces);
         var self = Self;
@@ -60,11 +60,11 @@ internal sealed class GatewayActor : UntypedActor
     {
         void IClientHandler.Connected(ClientConnection connection) => gateway.Tell(new Connected(connection, connection.ClientId));
 
-        void IClientHandler.Submitted(ClientConnection connection, CommandSegment segment) =>
-            gateway.Tell(new Submitted(connection, segment, IsRetry: false));
+        void IClientHandler.Submitted(ClientConnection connection, CommandBatch batch) =>
+            gateway.Tell(new Submitted(connection, batch, IsRetry: false));
 
-        void IClientHandler.Retried(ClientConnection connection, CommandSegment segment) =>
-            gateway.Tell(new Submitted(connection, segment, IsRetry: true));
+        void IClientHandler.Retried(ClientConnection connection, CommandBatch batch) =>
+            gateway.Tell(new Submitted(connection, batch, IsRetry: true));
 
         void IClientHandler.Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast) =>
             Ask(connection, id, query, atLeast, latestDigest: null);
@@ -95,7 +95,7 @@ internal sealed class GatewayActor : UntypedActor
     // Carries the client id, because the connection may change sessions before the actor handles this.
     private sealed record Connected(ClientConnection Connection, ClientId Client);
 
-    private sealed record Submitted(ClientConnection Connection, CommandSegment Segment, bool IsRetry);
+    private sealed record Submitted(ClientConnection Connection, CommandBatch Batch, bool IsRetry);
 
     private sealed record Sweep;
 
@@ -123,7 +123,7 @@ internal sealed class GatewayActor : UntypedActor
         switch (message)
         {
             case Submitted submitted:
-                _batches.OnSubmitted(submitted.Connection, submitted.Segment, submitted.IsRetry);
+                _batches.OnSubmitted(submitted.Connection, submitted.Batch, submitted.IsRetry);
                 break;
             case Proposes next:
                 _results.NextProposer = next.IsSpreading ? null : next.Replica;
@@ -145,8 +145,8 @@ internal sealed class GatewayActor : UntypedActor
                 _batches.Queue.RenewCredit();
                 break;
             case Effect.RefuseCommands refused:
-                foreach (var segment in refused.Segments)
-                    _batches.OnRefused(segment);
+                foreach (var batch in refused.Batches)
+                    _batches.OnRefused(batch);
                 break;
             case ExecutorActor.Highest highest:
                 _clients.Find(highest.Client)?.HighestExecuted = highest.Sequence;

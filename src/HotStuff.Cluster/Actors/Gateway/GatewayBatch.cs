@@ -1,13 +1,13 @@
 using System.Runtime.CompilerServices;
 using HotStuff.Consensus;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>A batch that a gateway has accepted and not yet answered. Times are TimeProvider timestamps.</summary>
-internal sealed class GatewayBatch(CommandSegment segment, GatewayClient client, Payer sender, long arrivedAt)
+internal sealed class GatewayBatch(CommandBatch batch, GatewayClient client, Payer sender, long arrivedAt)
 {
     /// <summary>The copy that is valid the longest. All copies have the same commands.</summary>
-    public CommandSegment Segment { get; set; } = segment;
+    public CommandBatch Batch { get; set; } = batch;
 
     public GatewayClient Client => client;
 

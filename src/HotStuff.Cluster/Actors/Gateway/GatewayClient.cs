@@ -1,6 +1,6 @@
 using HotStuff.Consensus;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>A gateway's record of one client session. Only the gateway actor uses it.</summary>
 internal sealed class GatewayClient(ClientId id)
@@ -14,7 +14,7 @@ internal sealed class GatewayClient(ClientId id)
     public List<ClientConnection> Connections { get; } = [];
 
     /// <summary>Unanswered batches. <see cref="BatchAdmission"/> maintains them.</summary>
-    public Dictionary<SegmentKey, GatewayBatch> Pending { get; } = [];
+    public Dictionary<BatchKey, GatewayBatch> Pending { get; } = [];
 
     /// <summary>The owner of the session's valid grant. <see cref="ConnectedClients"/> maintains it.</summary>
     public string? Owner { get; set; }

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using HotStuff.Consensus;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>
 /// Callbacks of a <see cref="ClientListener"/>. Calls are sequential and ordered for one connection, and concurrent across connections.
@@ -19,10 +19,10 @@ internal interface IClientHandler
     /// A client sent a well-formed batch of its own, within the limits and with any signature verified. The batch uses reading credit. Call
     /// <see cref="ClientConnection.Release"/> exactly once, when it is answered or abandoned.
     /// </summary>
-    void Submitted(ClientConnection connection, CommandSegment segment);
+    void Submitted(ClientConnection connection, CommandBatch batch);
 
     /// <summary>Like <see cref="Submitted"/>, for a batch that the client has also sent to another replica.</summary>
-    void Retried(ClientConnection connection, CommandSegment segment);
+    void Retried(ClientConnection connection, CommandBatch batch);
 
     /// <summary>A client sent a query. Answer once, from a state of at least the height; 0 accepts any state.</summary>
     void Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast);

@@ -1,6 +1,6 @@
 using HotStuff.Consensus;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>
 /// Limits the unanswered commands of a gateway. Beyond the limit there is a reserve of the same size, for senders that use at most their
@@ -16,48 +16,48 @@ internal sealed class PendingLimit(int maxCommands, long maxBytes)
     private readonly Dictionary<Payer, Usage> _members = [];
     private Usage _total;
 
-    public bool TryTake(Payer member, CommandSegment segment)
+    public bool TryTake(Payer member, CommandBatch batch)
     {
-        var hasRoom = Fits(_total, segment, 1)
-            || (Fits(_total, segment, 1.5) && FitsShare(_sessions, segment.Client, segment))
-            || (Fits(_total, segment, 2) && FitsShare(_members, member, segment));
+        var hasRoom = Fits(_total, batch, 1)
+            || (Fits(_total, batch, 1.5) && FitsShare(_sessions, batch.Client, batch))
+            || (Fits(_total, batch, 2) && FitsShare(_members, member, batch));
         if (hasRoom)
-            Count(member, segment, 1);
+            Count(member, batch, 1);
         return hasRoom;
     }
 
-    public void Release(Payer member, CommandSegment segment) => Count(member, segment, -1);
+    public void Release(Payer member, CommandBatch batch) => Count(member, batch, -1);
 
-    private static void Count<TKey>(Dictionary<TKey, Usage> usages, TKey key, CommandSegment segment, int sign)
+    private static void Count<TKey>(Dictionary<TKey, Usage> usages, TKey key, CommandBatch batch, int sign)
         where TKey : notnull
     {
-        var usage = usages.GetValueOrDefault(key).Plus(segment, sign);
+        var usage = usages.GetValueOrDefault(key).Plus(batch, sign);
         if (usage == default)
             usages.Remove(key);
         else
             usages[key] = usage;
     }
 
-    private void Count(Payer member, CommandSegment segment, int sign)
+    private void Count(Payer member, CommandBatch batch, int sign)
     {
-        _total = _total.Plus(segment, sign);
-        Count(_sessions, segment.Client, segment, sign);
-        Count(_members, member, segment, sign);
+        _total = _total.Plus(batch, sign);
+        Count(_sessions, batch.Client, batch, sign);
+        Count(_members, member, batch, sign);
     }
 
-    private bool FitsShare<TKey>(Dictionary<TKey, Usage> usages, TKey key, CommandSegment segment)
+    private bool FitsShare<TKey>(Dictionary<TKey, Usage> usages, TKey key, CommandBatch batch)
         where TKey : notnull
     {
         var sharers = usages.Count + (usages.TryGetValue(key, out var usage) ? 0 : 1);
-        return Fits(usage, segment, 1.0 / sharers);
+        return Fits(usage, batch, 1.0 / sharers);
     }
 
-    private bool Fits(Usage usage, CommandSegment segment, double limits) =>
-        usage.Commands + segment.Count <= limits * maxCommands && usage.Bytes + segment.Encoded.Length <= limits * maxBytes;
+    private bool Fits(Usage usage, CommandBatch batch, double limits) =>
+        usage.Commands + batch.Count <= limits * maxCommands && usage.Bytes + batch.Encoded.Length <= limits * maxBytes;
 
     private readonly record struct Usage(long Commands, long Bytes)
     {
-        public Usage Plus(CommandSegment segment, int sign) =>
-            new(Commands + (sign * segment.Count), Bytes + (sign * segment.Encoded.Length));
+        public Usage Plus(CommandBatch batch, int sign) =>
+            new(Commands + (sign * batch.Count), Bytes + (sign * batch.Encoded.Length));
     }
 }

@@ -1,6 +1,6 @@
 using HotStuff.ClientProtocol;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>Decides when pushed pages are written, so that many subscribers do not delay a block's results. Thread-safe.</summary>
 /// <remarks>

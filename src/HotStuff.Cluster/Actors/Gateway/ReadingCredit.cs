@@ -1,4 +1,4 @@
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>
 /// Flow control for one connection: its reader waits while too much is in flight. Replies count until the client reads them. Each query

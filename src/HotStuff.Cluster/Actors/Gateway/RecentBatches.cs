@@ -1,18 +1,18 @@
 using HotStuff.Consensus;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>The keys of the latest committed batches. It holds as many as the mempool remembers in order to reject duplicates.</summary>
 internal sealed class RecentBatches
 {
     private const int MaxCount = 8_192;
 
-    private readonly HashSet<SegmentKey> _keys = [];
-    private readonly Queue<SegmentKey> _order = new();
+    private readonly HashSet<BatchKey> _keys = [];
+    private readonly Queue<BatchKey> _order = new();
 
-    public bool Contains(SegmentKey key) => _keys.Contains(key);
+    public bool Contains(BatchKey key) => _keys.Contains(key);
 
-    public bool TryAdd(SegmentKey key)
+    public bool TryAdd(BatchKey key)
     {
         if (!_keys.Add(key))
             return false;

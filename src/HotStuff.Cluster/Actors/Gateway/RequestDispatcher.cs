@@ -4,7 +4,7 @@ using HotStuff.Client;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>
 /// Parses and checks the requests of one connection. It passes batches, queries and status requests to the <see cref="IClientHandler"/>,
@@ -47,7 +47,7 @@ internal sealed class RequestDispatcher(
 
     private string TooLargeText =>
         $"allowed: {options.CurrentLimits.MaxCommandBytes} bytes a command, " +
-        $"{options.SegmentCommands} commands and {options.SegmentBytes} bytes a segment";
+        $"{options.BatchCommands} commands and {options.BatchBytes} bytes a batch";
 
     public ClientDisconnect? Dispatch(FrameType type, ReadOnlySequence<byte> message)
     {
@@ -118,51 +118,51 @@ internal sealed class RequestDispatcher(
 
     private ClientDisconnect? OnSubmit(Submit submit)
     {
-        var rest = submit.Segment.Memory;
-        var isTooLarge = rest.Length > options.SegmentBytes;
-        var segment = CommandSegment.TryRead(ref rest, options.CurrentLimits.MaxCommandBytes);
-        if (segment is null)
+        var rest = submit.Batch.Memory;
+        var isTooLarge = rest.Length > options.BatchBytes;
+        var batch = CommandBatch.TryRead(ref rest, options.CurrentLimits.MaxCommandBytes);
+        if (batch is null)
         {
             // Parse without the limit, so the rejection can name an oversized batch. Any other failure is a protocol violation.
             isTooLarge = true;
-            segment = CommandSegment.TryRead(ref rest, int.MaxValue);
+            batch = CommandBatch.TryRead(ref rest, int.MaxValue);
         }
 
-        if (segment is null || !rest.IsEmpty || segment.IsSigned != options.Limits.Format.HasSignedCommands
-            || !_hasSession || segment.Client != Client)
+        if (batch is null || !rest.IsEmpty || batch.IsSigned != options.Limits.Format.HasSignedCommands
+            || !_hasSession || batch.Client != Client)
         {
-            const string Text = "not a segment of this client's commands";
+            const string Text = "not a batch of this client's commands";
             outbox.SendLast(FrameType.Rejected, new Rejected { Reason = Rejected.Types.Reason.BadSegment, Text = Text });
             return ClientDisconnect.BadSegment;
         }
 
-        if (isTooLarge || segment.Count > options.SegmentCommands)
+        if (isTooLarge || batch.Count > options.BatchCommands)
         {
-            outbox.TrySendRejected(segment, RejectReason.TooLarge, TooLargeText, TimeSpan.Zero);
+            outbox.TrySendRejected(batch, RejectReason.TooLarge, TooLargeText, TimeSpan.Zero);
             return null;
         }
 
-        if (options.Clients.ExpiresSoon(options, segment))
+        if (options.Clients.ExpiresSoon(options, batch))
         {
-            outbox.RejectAsExpired(segment);
+            outbox.RejectAsExpired(batch);
             return null;
         }
 
         // Each client's signatures are verified on its connection's thread, not in a shared actor.
-        if (!options.Clients.IsAuthentic(options, segment))
+        if (!options.Clients.IsAuthentic(options, batch))
             return ClientDisconnect.BadSignature;
 
-        credit.Take(segment.Count, segment.Encoded.Length);
+        credit.Take(batch.Count, batch.Encoded.Length);
         if (submit.Retry)
-            handler.Retried(connection, segment);
+            handler.Retried(connection, batch);
         else
-            handler.Submitted(connection, segment);
+            handler.Submitted(connection, batch);
         return null;
     }
 
     private ClientDisconnect? OnTraceParent(Submit submit, long bytes)
     {
-        if (!_hasSession || !submit.Segment.IsEmpty || TraceParent.Read(submit.TraceParent.Span) is not { } parent)
+        if (!_hasSession || !submit.Batch.IsEmpty || TraceParent.Read(submit.TraceParent.Span) is not { } parent)
             return ClientDisconnect.BadMessage;
         if (options.Traces?.TryExpect(connection.Address, Client, (long)submit.TracedSequence, parent) != true)
             connection.ChargeOverhead(Price.OfDroppedTrace(bytes));

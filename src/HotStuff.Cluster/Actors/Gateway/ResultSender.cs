@@ -3,7 +3,7 @@ using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>
 /// Sends a client's results. A frame has the replica's signature if it may become part of a receipt, or if the connection has no
@@ -33,7 +33,7 @@ internal sealed class ResultSender(SigningScope scope, ChainFormat format, IRepl
         _signer = next.Signer;
     }
 
-    public void Send(List<SegmentResults> results, List<ClientConnection> recipients)
+    public void Send(List<BatchResults> results, List<ClientConnection> recipients)
     {
         var areMarked = recipients.TrueForAll(connection => connection.MarksReceipts);
         var byReceipts = results.ToLookup(batch => areMarked ? batch.MarkedBatch is not null : _clients.NeedsReceiptsIfUnmarked);
@@ -49,9 +49,9 @@ internal sealed class ResultSender(SigningScope scope, ChainFormat format, IRepl
         }
     }
 
-    private static IEnumerable<List<SegmentResults>> Frames(IEnumerable<SegmentResults> results, int maxBatches)
+    private static IEnumerable<List<BatchResults>> Frames(IEnumerable<BatchResults> results, int maxBatches)
     {
-        var (frame, bytes) = (new List<SegmentResults>(), 0L);
+        var (frame, bytes) = (new List<BatchResults>(), 0L);
         foreach (var batch in results)
         {
             var size = batch.Encoded.Length + ReplyOverhead;
@@ -69,7 +69,7 @@ internal sealed class ResultSender(SigningScope scope, ChainFormat format, IRepl
             yield return frame;
     }
 
-    private void SendFrame(List<SegmentResults> frame, List<ClientConnection> recipients, bool isForReceipts, ReceiptTree? tree)
+    private void SendFrame(List<BatchResults> frame, List<ClientConnection> recipients, bool isForReceipts, ReceiptTree? tree)
     {
         var statement = _scope.Bind(_clients.StatementOf(_scope.Chain, Epoch, _signer.Replica, frame, tree));
         Signature? signature = null;

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>
 /// Lets a member beyond its history quota revoke keys, and open the sessions that queries need. Only the gateway actor uses it.
@@ -16,7 +16,7 @@ internal sealed class RightsReserve(TimeProvider time)
     // Only an epoch adds an owner.
     private readonly Dictionary<(string Owner, bool Administers), WindowBudget<string>> _budgets = [];
 
-    public static bool Covers(CommandSegment batch)
+    public static bool Covers(CommandBatch batch)
     {
         foreach (var command in batch)
         {

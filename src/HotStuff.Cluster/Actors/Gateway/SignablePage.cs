@@ -2,7 +2,7 @@ using Google.Protobuf;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>The epoch, the digest of the topic, and the height after which a page has the first changes.</summary>
 internal readonly record struct PageStart(Epoch Epoch, Digest Topic, Height After);

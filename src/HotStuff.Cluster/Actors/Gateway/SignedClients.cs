@@ -3,7 +3,7 @@ using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>A gateway's rules for the handshake, for requests, and for what it signs. Stateless.</summary>
 /// <remarks>The listener has checked that its options have <see cref="ClientListenerOptions.Signatures"/>.</remarks>
@@ -47,18 +47,18 @@ internal class SignedClients
 
     public virtual bool MayRequest(FrameType type) => true;
 
-    public virtual bool ExpiresSoon(ClientListenerOptions options, CommandSegment batch) =>
+    public virtual bool ExpiresSoon(ClientListenerOptions options, CommandBatch batch) =>
         batch.ValidUntil.Number - options.Signatures!.Height().Number <= MinLife;
 
-    public virtual bool IsAuthentic(ClientListenerOptions options, CommandSegment batch) =>
-        options.Signatures!.Verifier.Verify(new Unverified<CommandSegment>(batch)).Value is not null;
+    public virtual bool IsAuthentic(ClientListenerOptions options, CommandBatch batch) =>
+        options.Signatures!.Verifier.Verify(new Unverified<CommandBatch>(batch)).Value is not null;
 
     public virtual Height MinHeightOf(QueryRequest query) => WireValues.Height(query.LeastHeight);
 
     public virtual bool CanParse(QueryOutcome outcome) => true;
 
     /// <summary>Names the commands and the height in a rejection, so that its signature fits no other batch.</summary>
-    public virtual void Bind(ClientListenerOptions options, Rejected rejection, CommandSegment batch)
+    public virtual void Bind(ClientListenerOptions options, Rejected rejection, CommandBatch batch)
     {
         rejection.Height = (ulong)options.Signatures!.Height().Number;
         rejection.Commands = WireValues.ToWire(batch.BodyDigest);
@@ -73,9 +73,9 @@ internal class SignedClients
     }
 
     /// <summary>What a replica signs for a client's results.</summary>
-    public virtual byte[] StatementOf(ChainId chain, Epoch epoch, ReplicaId replica, List<SegmentResults> results, ReceiptTree? tree)
+    public virtual byte[] StatementOf(ChainId chain, Epoch epoch, ReplicaId replica, List<BatchResults> results, ReceiptTree? tree)
     {
-        var digest = tree is null ? SegmentResults.ReceiptsOf(results) : ReceiptDigests.OfList([tree.Digest]);
+        var digest = tree is null ? BatchResults.ReceiptsOf(results) : ReceiptDigests.OfList([tree.Digest]);
         return SignedBytes.Reply(chain, epoch, replica, results[0].Client, digest);
     }
 }

@@ -1,7 +1,7 @@
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>A client's subscription to a change feed. It counts as one of its connection's waiting queries until it ends.</summary>
 internal sealed class Subscriber(

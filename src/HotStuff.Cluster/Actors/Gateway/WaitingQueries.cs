@@ -1,4 +1,4 @@
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>
 /// The credit of one connection's queries that wait for a later block. They count with their own size here, and not against the

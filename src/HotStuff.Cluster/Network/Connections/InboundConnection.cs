@@ -164,7 +164,7 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
             return null;
         if (manifest == Manifests.Fragment)
             return Join(frame.Payload.Span);
-        PassOn(manifest, frame.Payload);
+        Forward(manifest, frame.Payload);
         return null;
     }
 
@@ -174,11 +174,11 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
             return TransportRefusal.Payload;
         // Unauthenticated senders must not be able to make this replica buffer fragments.
         if (IsAuthenticated && _fragments.Add(fragment, gate.Setup.MaxFrameBytes()) is { } message)
-            PassOn(manifest, message);
+            Forward(manifest, message);
         return null;
     }
 
-    private void PassOn(string manifest, ReadOnlyMemory<byte> payload)
+    private void Forward(string manifest, ReadOnlyMemory<byte> payload)
     {
         var frame = new InboundFrame(manifest, payload) { Source = this };
         if (connection is SocketConnection)

@@ -112,7 +112,7 @@ internal sealed class InboundEndpoints(Address local, Action<InboundAssociation>
         {
             (Peer, _closed) = (peer, closed);
             Receive(AkkaFrameWriter.Associate(RemoteAddress, uid: 1));
-            _ = PassOnAsync();
+            _ = ForwardAsync();
         }
 
         public ReplicaId? Peer { get; }
@@ -141,7 +141,7 @@ internal sealed class InboundEndpoints(Address local, Action<InboundAssociation>
             _frames.Writer.TryComplete();
         }
 
-        private async Task PassOnAsync()
+        private async Task ForwardAsync()
         {
             var listener = await ReadHandlerSource.Task;
             await foreach (var frame in _frames.Reader.ReadAllAsync())

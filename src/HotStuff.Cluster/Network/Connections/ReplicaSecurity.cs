@@ -35,7 +35,7 @@ internal sealed class ReplicaSecurity(
     public bool AdmitsMembersOnly { get; init; }
 
     /// <summary>Optional secret for members without a replica.</summary>
-    public MemberSecret? Secret { get; init; }
+    public ManagementSecret? Secret { get; init; }
 
     /// <summary>Whether a connection is local, and thus safe from eavesdropping.</summary>
     public Func<Socket, bool> IsOnThisMachine { get; init; } = ReplicaTls.IsOnThisMachine;

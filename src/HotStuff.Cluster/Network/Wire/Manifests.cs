@@ -24,7 +24,7 @@ internal static class Manifests
     public const string NextView = "N1";
 
     /// <summary>Commands for the next leader.</summary>
-    public const string PassOn = "S1";
+    public const string Forward = "S1";
 
     /// <summary>A request for blocks.</summary>
     public const string BlockRequest = "Q1";
@@ -79,13 +79,13 @@ internal static class Manifests
 
     /// <summary>Whether the frame carries client commands or application state.</summary>
     internal static bool HasCommands(string manifest) =>
-        manifest is Proposal or ForwardedProposal or PassOn or BlockResponse or RangeResponse or SnapshotResponse or Spread;
+        manifest is Proposal or ForwardedProposal or Forward or BlockResponse or RangeResponse or SnapshotResponse or Spread;
 
     /// <summary>The manifests of whole messages that every peer supports.</summary>
     public static IReadOnlyList<string> All { get; } =
     [
         .. Enum.GetValues<MessageType>().Select(WireCodec.ManifestOf),
-        PassOn, BlockRequest, BlockResponse, RangeRequest, RangeResponse,
+        Forward, BlockRequest, BlockResponse, RangeRequest, RangeResponse,
         CheckpointShare, CheckpointNotice, SnapshotRequest, SnapshotResponse, Hello, LinkProof,
     ];
 

@@ -44,7 +44,7 @@ internal abstract record TokenMessage(UInt128 Token, ReplicaId From) : PeerMessa
 }
 
 /// <summary>Commands forwarded to an upcoming leader: well-formed client batches, within block limits.</summary>
-internal sealed record PassOn(UInt128 Token, ReplicaId From, ImmutableArray<CommandSegment> Segments) : TokenMessage(Token, From);
+internal sealed record Forward(UInt128 Token, ReplicaId From, ImmutableArray<CommandBatch> Batches) : TokenMessage(Token, From);
 
 /// <summary>
 /// Asks for the block <paramref name="Head"/> and its ancestors higher than <paramref name="Above"/>. The size limit is positive, and the

@@ -14,7 +14,7 @@ internal partial struct WireCodec
     {
         Manifests.Hello => Read(Parse(Wire.Hello.Parser, frame.Span)),
         Manifests.LinkProof => Read(Parse(Wire.LinkProof.Parser, frame.Span)),
-        Manifests.PassOn => Read(Parse(Wire.PassOn.Parser, frame.Span)),
+        Manifests.Forward => Read(Parse(Wire.Forward.Parser, frame.Span)),
         Manifests.BlockRequest => Read(Parse(Wire.BlockRequest.Parser, frame.Span)),
         Manifests.BlockResponse => Read(Parse(Wire.BlockResponse.Parser, frame.Span)),
         Manifests.RangeRequest => Read(Parse(Wire.RangeRequest.Parser, frame.Span)),
@@ -92,17 +92,17 @@ internal partial struct WireCodec
     public Proposal? Read(AssembledProposal assembled) =>
         Block(assembled) is { } block ? new Proposal(block, assembled.Compact.EntryCertificate, assembled.Compact.Signature) : null;
 
-    public static Wire.PassOn Write(PassOn passOn, ReadOnlyMemory<byte> segments) =>
-        new() { Token = Write(passOn.Token), From = Write(passOn.From), Segments = Wrap(segments) };
+    public static Wire.Forward Write(Forward forward, ReadOnlyMemory<byte> batches) =>
+        new() { Token = Write(forward.Token), From = Write(forward.From), Batches = Wrap(batches) };
 
-    private PassOn? Read(Wire.PassOn wire)
+    private Forward? Read(Wire.Forward wire)
     {
-        var (token, from, bytes) = (Token(wire.Token), Replica(wire.From), wire.Segments.Memory);
+        var (token, from, bytes) = (Token(wire.Token), Replica(wire.From), wire.Batches.Memory);
         // Copy each batch: a block may retain one for a long time, which would keep the whole message in memory.
         return Failure is null && !bytes.IsEmpty && bytes.Length <= largest.MaxBlockBytes
-            && CommandSegment.TryReadAll(bytes, largest) is { } segments
-            ? new PassOn(token, from, [.. segments.Select(segment => segments.Count == 1 ? segment : segment.Copy())])
-            : Fail<PassOn>(Refusal.BadPayload);
+            && CommandBatch.TryReadAll(bytes, largest) is { } batches
+            ? new Forward(token, from, [.. batches.Select(batch => batches.Count == 1 ? batch : batch.Copy())])
+            : Fail<Forward>(Refusal.BadPayload);
     }
 
     public static Wire.BlockRequest Write(BlockRequest request) => new()

@@ -47,24 +47,24 @@ internal static class WireEncoder
     public static OutboundFrame Encode(SnapshotResponse response) => Frame(Manifests.SnapshotResponse, WireCodec.Write(response));
 
     /// <summary>Encodes forwarded commands, split into frames within the block limits.</summary>
-    public static IReadOnlyList<OutboundFrame> Encode(PassOn passOn, ProtocolLimits limits)
+    public static IReadOnlyList<OutboundFrame> Encode(Forward forward, ProtocolLimits limits)
     {
         var frames = new List<OutboundFrame>(1);
-        var segments = passOn.Segments.AsSpan();
-        while (!segments.IsEmpty)
+        var batches = forward.Batches.AsSpan();
+        while (!batches.IsEmpty)
         {
             var (taken, commands, bytes) = (0, 0L, 0L);
-            foreach (var segment in segments)
+            foreach (var batch in batches)
             {
-                commands += segment.Count;
-                if (taken > 0 && (commands > limits.MaxBlockCommands || bytes + segment.Encoded.Length > limits.MaxBlockBytes))
+                commands += batch.Count;
+                if (taken > 0 && (commands > limits.MaxBlockCommands || bytes + batch.Encoded.Length > limits.MaxBlockBytes))
                     break;
-                bytes += segment.Encoded.Length;
+                bytes += batch.Encoded.Length;
                 taken++;
             }
 
-            frames.Add(Frame(Manifests.PassOn, WireCodec.Write(passOn, Join(segments[..taken]))));
-            segments = segments[taken..];
+            frames.Add(Frame(Manifests.Forward, WireCodec.Write(forward, Join(batches[..taken]))));
+            batches = batches[taken..];
         }
 
         return frames;
@@ -87,6 +87,6 @@ internal static class WireEncoder
 
     private static OutboundFrame Frame(string manifest, IMessage message) => new(manifest, message.ToByteArray());
 
-    private static ReadOnlyMemory<byte> Join(ReadOnlySpan<CommandSegment> segments) =>
-        segments is [var one] ? one.Encoded : Payload.Join([], [.. segments]);
+    private static ReadOnlyMemory<byte> Join(ReadOnlySpan<CommandBatch> batches) =>
+        batches is [var one] ? one.Encoded : Payload.Join([], [.. batches]);
 }

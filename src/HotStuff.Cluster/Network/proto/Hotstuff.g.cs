@@ -52,8 +52,8 @@ namespace HotStuff.Network.Wire {
             "ZmYuUHJvcG9zYWwigwEKCE5leHRWaWV3Eg4KBnNlbmRlchgBIAEoDRIsCgdo",
             "aWdoX3FjGAIgASgLMhsuaG90c3R1ZmYuUXVvcnVtQ2VydGlmaWNhdGUSOQoT",
             "dGltZW91dF9jZXJ0aWZpY2F0ZRgDIAEoCzIcLmhvdHN0dWZmLlRpbWVvdXRD",
-            "ZXJ0aWZpY2F0ZSI3CgZQYXNzT24SDQoFdG9rZW4YASABKAwSDAoEZnJvbRgC",
-            "IAEoDRIQCghzZWdtZW50cxgDIAEoDCJsCgxCbG9ja1JlcXVlc3QSDQoFdG9r",
+            "ZXJ0aWZpY2F0ZSI3CgdGb3J3YXJkEg0KBXRva2VuGAEgASgMEgwKBGZyb20Y",
+            "AiABKA0SDwoHYmF0Y2hlcxgDIAEoDCJsCgxCbG9ja1JlcXVlc3QSDQoFdG9r",
             "ZW4YASABKAwSDAoEZnJvbRgCIAEoDRIPCgdyZXF1ZXN0GAMgASgEEgwKBGhl",
             "YWQYBCABKAwSDQoFYWJvdmUYBSABKAQSEQoJbWF4X2J5dGVzGAYgASgNIpAB",
             "Cg1CbG9ja1Jlc3BvbnNlEg0KBXRva2VuGAEgASgMEgwKBGZyb20YAiABKA0S",
@@ -121,7 +121,7 @@ namespace HotStuff.Network.Wire {
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.Network.Wire.Status), global::HotStuff.Network.Wire.Status.Parser, new[]{ "Token", "Signer", "View", "Last", "Signature", "EntryCertificate", "Complaint" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.Network.Wire.ForwardedProposal), global::HotStuff.Network.Wire.ForwardedProposal.Parser, new[]{ "Token", "From", "Proposal" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.Network.Wire.NextView), global::HotStuff.Network.Wire.NextView.Parser, new[]{ "Sender", "HighQc", "TimeoutCertificate" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.Network.Wire.PassOn), global::HotStuff.Network.Wire.PassOn.Parser, new[]{ "Token", "From", "Segments" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.Network.Wire.Forward), global::HotStuff.Network.Wire.Forward.Parser, new[]{ "Token", "From", "Batches" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.Network.Wire.BlockRequest), global::HotStuff.Network.Wire.BlockRequest.Parser, new[]{ "Token", "From", "Request", "Head", "Above", "MaxBytes" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.Network.Wire.BlockResponse), global::HotStuff.Network.Wire.BlockResponse.Parser, new[]{ "Token", "From", "Request", "Blocks", "More", "Checkpoint" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.Network.Wire.RangeRequest), global::HotStuff.Network.Wire.RangeRequest.Parser, new[]{ "Token", "From", "Request", "First", "Count", "MaxBytes" }, null, null, null, null),
@@ -3593,16 +3593,16 @@ namespace HotStuff.Network.Wire {
   /// Forwards waiting commands to another replica.
   /// </summary>
   [global::System.Diagnostics.DebuggerDisplayAttribute("{ToString(),nq}")]
-  internal sealed partial class PassOn : pb::IMessage<PassOn>
+  internal sealed partial class Forward : pb::IMessage<Forward>
   #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
       , pb::IBufferMessage
   #endif
   {
-    private static readonly pb::MessageParser<PassOn> _parser = new pb::MessageParser<PassOn>(() => new PassOn());
+    private static readonly pb::MessageParser<Forward> _parser = new pb::MessageParser<Forward>(() => new Forward());
     private pb::UnknownFieldSet _unknownFields;
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
-    public static pb::MessageParser<PassOn> Parser { get { return _parser; } }
+    public static pb::MessageParser<Forward> Parser { get { return _parser; } }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
@@ -3618,7 +3618,7 @@ namespace HotStuff.Network.Wire {
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
-    public PassOn() {
+    public Forward() {
       OnConstruction();
     }
 
@@ -3626,17 +3626,17 @@ namespace HotStuff.Network.Wire {
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
-    public PassOn(PassOn other) : this() {
+    public Forward(Forward other) : this() {
       token_ = other.token_;
       from_ = other.from_;
-      segments_ = other.segments_;
+      batches_ = other.batches_;
       _unknownFields = pb::UnknownFieldSet.Clone(other._unknownFields);
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
-    public PassOn Clone() {
-      return new PassOn(this);
+    public Forward Clone() {
+      return new Forward(this);
     }
 
     /// <summary>Field number for the "token" field.</summary>
@@ -3666,30 +3666,30 @@ namespace HotStuff.Network.Wire {
       }
     }
 
-    /// <summary>Field number for the "segments" field.</summary>
-    public const int SegmentsFieldNumber = 3;
-    private pb::ByteString segments_ = pb::ByteString.Empty;
+    /// <summary>Field number for the "batches" field.</summary>
+    public const int BatchesFieldNumber = 3;
+    private pb::ByteString batches_ = pb::ByteString.Empty;
     /// <summary>
-    /// concatenated command segments in their own encoding, as in a block's payload
+    /// concatenated command batches in their own encoding, as in a block's payload
     /// </summary>
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
-    public pb::ByteString Segments {
-      get { return segments_; }
+    public pb::ByteString Batches {
+      get { return batches_; }
       set {
-        segments_ = pb::ProtoPreconditions.CheckNotNull(value, "value");
+        batches_ = pb::ProtoPreconditions.CheckNotNull(value, "value");
       }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public override bool Equals(object other) {
-      return Equals(other as PassOn);
+      return Equals(other as Forward);
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
-    public bool Equals(PassOn other) {
+    public bool Equals(Forward other) {
       if (ReferenceEquals(other, null)) {
         return false;
       }
@@ -3698,7 +3698,7 @@ namespace HotStuff.Network.Wire {
       }
       if (Token != other.Token) return false;
       if (From != other.From) return false;
-      if (Segments != other.Segments) return false;
+      if (Batches != other.Batches) return false;
       return Equals(_unknownFields, other._unknownFields);
     }
 
@@ -3708,7 +3708,7 @@ namespace HotStuff.Network.Wire {
       int hash = 1;
       if (Token.Length != 0) hash ^= Token.GetHashCode();
       if (From != 0) hash ^= From.GetHashCode();
-      if (Segments.Length != 0) hash ^= Segments.GetHashCode();
+      if (Batches.Length != 0) hash ^= Batches.GetHashCode();
       if (_unknownFields != null) {
         hash ^= _unknownFields.GetHashCode();
       }
@@ -3735,9 +3735,9 @@ namespace HotStuff.Network.Wire {
         output.WriteRawTag(16);
         output.WriteUInt32(From);
       }
-      if (Segments.Length != 0) {
+      if (Batches.Length != 0) {
         output.WriteRawTag(26);
-        output.WriteBytes(Segments);
+        output.WriteBytes(Batches);
       }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(output);
@@ -3757,9 +3757,9 @@ namespace HotStuff.Network.Wire {
         output.WriteRawTag(16);
         output.WriteUInt32(From);
       }
-      if (Segments.Length != 0) {
+      if (Batches.Length != 0) {
         output.WriteRawTag(26);
-        output.WriteBytes(Segments);
+        output.WriteBytes(Batches);
       }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(ref output);
@@ -3777,8 +3777,8 @@ namespace HotStuff.Network.Wire {
       if (From != 0) {
         size += 1 + pb::CodedOutputStream.ComputeUInt32Size(From);
       }
-      if (Segments.Length != 0) {
-        size += 1 + pb::CodedOutputStream.ComputeBytesSize(Segments);
+      if (Batches.Length != 0) {
+        size += 1 + pb::CodedOutputStream.ComputeBytesSize(Batches);
       }
       if (_unknownFields != null) {
         size += _unknownFields.CalculateSize();
@@ -3788,7 +3788,7 @@ namespace HotStuff.Network.Wire {
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
-    public void MergeFrom(PassOn other) {
+    public void MergeFrom(Forward other) {
       if (other == null) {
         return;
       }
@@ -3798,8 +3798,8 @@ namespace HotStuff.Network.Wire {
       if (other.From != 0) {
         From = other.From;
       }
-      if (other.Segments.Length != 0) {
-        Segments = other.Segments;
+      if (other.Batches.Length != 0) {
+        Batches = other.Batches;
       }
       _unknownFields = pb::UnknownFieldSet.MergeFrom(_unknownFields, other._unknownFields);
     }
@@ -3829,7 +3829,7 @@ namespace HotStuff.Network.Wire {
             break;
           }
           case 26: {
-            Segments = input.ReadBytes();
+            Batches = input.ReadBytes();
             break;
           }
         }
@@ -3860,7 +3860,7 @@ namespace HotStuff.Network.Wire {
             break;
           }
           case 26: {
-            Segments = input.ReadBytes();
+            Batches = input.ReadBytes();
             break;
           }
         }
@@ -11065,4 +11065,4 @@ namespace HotStuff.Network.Wire {
 }
 
 #endregion Designer generated code
-// 110d454aa69cca0b040fb54ce8606de620b78af1df299ed3f109b7f550a7d040 src/HotStuff.Cluster/Network/proto/hotstuff.proto
+// 6f8d6b1e8d844816d69e024c3ca5613d22ac8460effaf7aa6040f9f581e6b941 src/HotStuff.Cluster/Network/proto/hotstuff.proto

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Google.Protobuf;
 using HotStuff.ClientProtocol;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 using HotStuff.StateStore;

@@ -42,7 +42,7 @@ internal sealed class BlockChecksums(StoredChecksums? stored = null)
         }
     }
 
-    public static BlockChecksum Of(Block block, IReadOnlyList<SegmentResults> results, uint writes)
+    public static BlockChecksum Of(Block block, IReadOnlyList<BatchResults> results, uint writes)
     {
         var outcome = writes;
         for (var i = 0; i < results.Count; i++)
@@ -53,7 +53,7 @@ internal sealed class BlockChecksums(StoredChecksums? stored = null)
     }
 
     /// <summary>The checksums of the block that a state has just executed: the one that peers compare, and the stored one.</summary>
-    public static (BlockChecksum Compared, uint Stored) Take(ReplicatedState state, IReadOnlyList<SegmentResults> results)
+    public static (BlockChecksum Compared, uint Stored) Take(ReplicatedState state, IReadOnlyList<BatchResults> results)
     {
         var compared = Of(state.Last!, results, state.Stored?.TakeWritesChecksum() ?? 0);
         return (compared, compared.Outcome ^ (state.Stored?.TakeUncomparedChecksum() ?? 0));
@@ -61,7 +61,7 @@ internal sealed class BlockChecksums(StoredChecksums? stored = null)
 
     /// <summary>Records the block that a state has just executed.</summary>
     /// <exception cref="Storage.StoreException">It has produced something else before, or the disk has failed.</exception>
-    public void Record(ReplicatedState state, IReadOnlyList<SegmentResults> results)
+    public void Record(ReplicatedState state, IReadOnlyList<BatchResults> results)
     {
         var (compared, outcome) = Take(state, results);
         stored?.Check(state.Last!, outcome);

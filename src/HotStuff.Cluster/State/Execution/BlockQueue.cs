@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
@@ -90,7 +90,7 @@ internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Act
 
     private void ExecuteBatch()
     {
-        var (results, bills, took, bytes) = (new List<SegmentResults>(), new List<Bill>(), new List<TimeSpan>(), 0L);
+        var (results, bills, took, bytes) = (new List<BatchResults>(), new List<Bill>(), new List<TimeSpan>(), 0L);
         while (bytes < LongResults && _blocks.Count > 0 && !TryPause())
         {
             var block = _blocks.Dequeue();
@@ -98,7 +98,7 @@ internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Act
             var executed = setup.Execute(block, took);
             setup.Traces?.Executed(block, setup.Time.GetElapsedTime(started));
             results.AddRange(executed);
-            foreach (var (index, (batch, result, time)) in block.Segments.Zip(executed, took).Index())
+            foreach (var (index, (batch, result, time)) in block.Batches.Zip(executed, took).Index())
             {
                 var isReplay = result.Execution?.Height < block.Height;
                 bills.Add(new Bill(Price.Of(batch), time.TotalSeconds + Price.Of(result), setup.State.OwnerOf(batch.Client), isReplay)
@@ -110,7 +110,7 @@ internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Act
             }
 
             took.Clear();
-            bytes += executed.Sum(segment => (long)segment.Encoded.Length + (segment.MarkedBatch?.Encoded.Length ?? 0));
+            bytes += executed.Sum(batch => (long)batch.Encoded.Length + (batch.MarkedBatch?.Encoded.Length ?? 0));
             if (setup.State.IsSnapshotDue)
                 takeSnapshot(block);
             setup.Backend.AfterBlock(block);

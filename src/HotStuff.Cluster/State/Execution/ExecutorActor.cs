@@ -2,7 +2,7 @@ using System.Text;
 using Akka.Actor;
 using Akka.Event;
 using Google.Protobuf;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
@@ -123,7 +123,7 @@ internal sealed class ExecutorActor : UntypedActor, IWithTimers
             case SnapshotActor.PieceTaken:
                 break;
             case LookUpResults lookup:
-                _queries.LookUp(lookup.Segment, Sender);
+                _queries.LookUp(lookup.Batch, Sender);
                 break;
             case HighestOf highest:
                 Sender.Tell(new Highest(highest.Client, State.HighestExecuted(highest.Client)) { Owner = State.OwnerOf(highest.Client) });
@@ -285,7 +285,7 @@ internal sealed class ExecutorActor : UntypedActor, IWithTimers
     internal sealed record ReplaceState(CheckpointCertificate Certified);
 
     /// <summary>Results of the commands of committed blocks, in order.</summary>
-    public sealed record Executed(IReadOnlyList<SegmentResults> Results)
+    public sealed record Executed(IReadOnlyList<BatchResults> Results)
     {
         /// <summary>The cost of each batch; empty for cached results.</summary>
         internal IReadOnlyList<Bill> Bills { get; init; } = [];
@@ -295,10 +295,10 @@ internal sealed class ExecutorActor : UntypedActor, IWithTimers
     /// Requests the cached results of a batch that may be a duplicate. The reply is <see cref="Executed"/> if all its commands ran, and
     /// <see cref="NotExecuted"/> otherwise.
     /// </summary>
-    internal sealed record LookUpResults(CommandSegment Segment) : IClientTraffic;
+    internal sealed record LookUpResults(CommandBatch Batch) : IClientTraffic;
 
     /// <summary>The client table has no results for this batch. The verdict is null on chains without authorities.</summary>
-    internal sealed record NotExecuted(SegmentKey Batch, RightsVerdict? Verdict = null);
+    internal sealed record NotExecuted(BatchKey Batch, RightsVerdict? Verdict = null);
 
     /// <summary>A query; the reply is <see cref="Answered"/>.</summary>
     public sealed record Ask(object Asker, long Id, ReadOnlyMemory<byte> Query) : IClientTraffic

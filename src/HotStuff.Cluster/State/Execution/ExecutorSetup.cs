@@ -1,5 +1,5 @@
 using Akka.Actor;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 using HotStuff.StateStore;
@@ -61,7 +61,7 @@ internal sealed record ExecutorSetup
 
     /// <summary>Executes the next block, and records its checksum.</summary>
     /// <exception cref="StoreException">The block has produced something else before.</exception>
-    public IReadOnlyList<SegmentResults> Execute(Block block, List<TimeSpan>? took)
+    public IReadOnlyList<BatchResults> Execute(Block block, List<TimeSpan>? took)
     {
         var results = State.Execute(block, took);
         Checksums.Record(State, results);

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 
 namespace HotStuff.Cluster;
 

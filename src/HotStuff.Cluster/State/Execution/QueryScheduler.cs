@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using Akka.Actor;
 using Akka.Event;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
@@ -55,11 +55,11 @@ internal sealed class QueryScheduler(
     }
 
     /// <summary>Schedules a lookup in the client table like a query: a short request can copy megabytes of results.</summary>
-    public void LookUp(CommandSegment segment, IActorRef asker) => Schedule(segment.Client, () =>
+    public void LookUp(CommandBatch batch, IActorRef asker) => Schedule(batch.Client, () =>
     {
-        var results = state.FindResults(segment);
+        var results = state.FindResults(batch);
         asker.Tell(results is null
-            ? new ExecutorActor.NotExecuted(segment.Key, state.CheckRights(segment))
+            ? new ExecutorActor.NotExecuted(batch.Key, state.CheckRights(batch))
             : new ExecutorActor.Executed([results]));
         backlog.Add(asker, results?.Encoded.Length ?? 0);
     });

@@ -5,7 +5,7 @@ using HotStuff.Consensus;
 using HotStuff.Crypto;
 using Kind = HotStuff.ClientProtocol.BackupRequest.Types.Kind;
 
-namespace HotStuff.Cluster.Clients;
+namespace HotStuff.Cluster.Gateway;
 
 /// <summary>Who may read backups from this replica, and the actor that serves them.</summary>
 /// <param name="Keys">The public keys that are allowed at the moment, in lower-case hexadecimal digits. Called on any thread.</param>
@@ -56,7 +56,7 @@ internal sealed class BackupAccess(ClientListenerOptions options, BackupReaders 
         }
     }
 
-    private bool IsSigned(ByteString key, ByteString signature) => _nonce is { } nonce && key.Length == SegmentProof.KeySize
+    private bool IsSigned(ByteString key, ByteString signature) => _nonce is { } nonce && key.Length == BatchProof.KeySize
         && ConnectionStatements.ReadBackup(options.Committee.Chain, options.Replica, nonce) is var statement
         && readers.Verifier.Verify(key.Span, statement, signature.Span);
 

@@ -36,7 +36,7 @@ internal sealed class BackupKeyOptions
         // The signature scheme, which a key file depends on, may have changed since genesis.
         var status = await HotStuffClient.AskStatusAsync(options, includeDigest: false, CurrentReplicas.AnswerBound, false, cancellation);
         var epoch = BackupWriter.NewestEpochOf(options, status);
-        file ??= epoch.Committee.Members.Select(local!.KeyFile).FirstOrDefault(File.Exists)
+        file ??= epoch.Committee.Validators.Select(local!.KeyFile).FirstOrDefault(File.Exists)
             ?? throw ProblemException.Usage("--key or --client-key is missing, and --dir has no key file of a current replica");
         var replica = ReplicaKeyFile.Read(file, epoch, Pkcs11Hsm.Shared).CreateSigner();
         replica.CheckHsm();

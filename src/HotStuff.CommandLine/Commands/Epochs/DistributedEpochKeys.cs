@@ -109,7 +109,7 @@ internal sealed class DistributedEpochKeys
 
     private void Report(NextEpoch next)
     {
-        var members = string.Join(", ", next.Configuration.Committee.Members);
+        var members = string.Join(", ", next.Configuration.Committee.Validators);
         Console.Out.WriteLine(
             $"{_file}: epoch {next.Configuration.Epoch.Number} with {members}; the same for all operators, digest {next.Digest}");
         Console.Out.WriteLine($"{_keyFile}: private, for {_replica} only");

@@ -88,7 +88,7 @@ internal sealed class EpochDraftCommand : HostCommand
 
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
-        var changes = ReadMemberChanges(arguments);
+        var changes = ReadValidatorChanges(arguments);
         CheckChanges(arguments);
         changes.RequireNamedOnce();
         var owners = _owners.Read(arguments) with { JoinAsObservers = changes.AddsObservers };
@@ -154,7 +154,7 @@ internal sealed class EpochDraftCommand : HostCommand
         }
     }
 
-    private MemberChanges ReadMemberChanges(ParseResult arguments) => new()
+    private ValidatorChanges ReadValidatorChanges(ParseResult arguments) => new()
     {
         Replaced = arguments.GetValue(_replace),
         Added = arguments.GetValue(_add) ?? 0,
@@ -167,7 +167,7 @@ internal sealed class EpochDraftCommand : HostCommand
         Token = _hsm.Read(arguments),
     };
 
-    private static void SavePlan(string file, EpochPlan plan, DraftedMembers drafted, EpochConfiguration current)
+    private static void SavePlan(string file, EpochPlan plan, DraftedValidators drafted, EpochConfiguration current)
     {
         plan.Save(file);
         Console.Out.WriteLine(

@@ -91,7 +91,7 @@ internal sealed class EpochSalvageCommand : FileCommand
 
         var decision = SalvageChoice.Decide(view, from, isExact, isExact ? SalvageChoice.ReportsOf(status) : replicas);
         var next = Save(arguments, file, status, decision, carried ?? Remembered(own, status));
-        var absent = current.Committee.Members.Except(SalvageChoice.Followers(decision, status)).ToList();
+        var absent = current.Committee.Validators.Except(SalvageChoice.Followers(decision, status)).ToList();
         var obstacle = new EpochReadiness(status, next.Configuration).WhyNotRestored;
         if (obstacle is null && isExact && absent.Count > 0)
             Console.Out.WriteLine($"{string.Join(", ", absent)} did not report a restore, and cannot help to start this salvage.");

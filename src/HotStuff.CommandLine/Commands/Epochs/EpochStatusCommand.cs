@@ -117,7 +117,7 @@ internal sealed class EpochStatusCommand : HostCommand
             GenesisFile.Encode(epoch.Limits),
             [.. status.Located.Zip(status.Replicas, ReportOf)],
             [.. status.Observers.Select(observer => ReportOf(observer.Replica, observer.Status))],
-            [.. before?.Committee.Members.Except(epoch.Committee.Members).Select(member => member.Index) ?? []],
+            [.. before?.Committee.Validators.Except(epoch.Committee.Validators).Select(id => id.Index) ?? []],
             independent >= epoch.Committee.Quorum,
             [.. status.Followers.Select(follower => new FollowerReport(
                 follower.Replica.Replica.Index,

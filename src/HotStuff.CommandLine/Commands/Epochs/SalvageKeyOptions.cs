@@ -17,8 +17,8 @@ internal sealed class SalvageKeyOptions
 
     public Option[] All => [_revoke, .. _owners.Changes, _owners.VouchFor, _remove, _rotate, _hsm.Option, _hsm.Adopted];
 
-    public DraftedMembers MembersAfter(ParseResult arguments, EpochConfiguration current) =>
-        new MemberChanges { Removed = arguments.GetValue(_remove), Rotated = arguments.GetValue(_rotate), Token = _hsm.Read(arguments) }
+    public DraftedValidators MembersAfter(ParseResult arguments, EpochConfiguration current) =>
+        new ValidatorChanges { Removed = arguments.GetValue(_remove), Rotated = arguments.GetValue(_rotate), Token = _hsm.Read(arguments) }
             .Make(current);
 
     public OwnerChanges Owners(ParseResult arguments, Genesis genesis) => _owners.Read(arguments) with { Founders = genesis.Founders };

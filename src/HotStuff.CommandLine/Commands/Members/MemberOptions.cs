@@ -31,7 +31,7 @@ internal sealed record MemberDraft(IReadOnlyList<Member> Joining, IReadOnlyList<
     public bool NeedsCeremony(EpochConfiguration current) =>
         (Voting.Count > 0 || Leaving.Any(member => !Observes(member, current))) && SignatureSuites.Get(current.Signatures).HasCommitments;
 
-    public MemberChanges AddTo(MemberChanges changes, EpochConfiguration current)
+    public ValidatorChanges AddTo(ValidatorChanges changes, EpochConfiguration current)
     {
         if (NeedsCeremony(current) && changes.Rotated is not null)
             throw ProblemException.Usage($"with {current.Signatures} signatures, --rotate cannot be combined with member files");

@@ -9,7 +9,7 @@ internal static class PublicKeys
         ? Convert.FromHexString(text)
         : throw ProblemException.Usage(
             $"{option} is '{text}'; allowed: a public key as hotstuff client-key prints it, "
-            + $"{2 * SegmentProof.KeySize} hexadecimal digits");
+            + $"{2 * BatchProof.KeySize} hexadecimal digits");
 
     /// <summary>Parses a comma-separated list.</summary>
     public static ClientAuthorities? ReadAuthorities(string option, string? text)

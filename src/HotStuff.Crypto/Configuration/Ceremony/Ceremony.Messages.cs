@@ -18,7 +18,7 @@ internal sealed partial class Ceremony
     private CeremonyStep.Wait? GatherRoster()
     {
         var present = new SortedDictionary<ReplicaId, CeremonyMessage> { [Me] = state.Published[CeremonyRound.Roster] };
-        foreach (var replica in Committee.Members)
+        foreach (var replica in Committee.Validators)
         {
             if (Read(CeremonyRound.Roster, replica) is not { } message)
                 continue;
@@ -26,7 +26,7 @@ internal sealed partial class Ceremony
             present[replica] = message;
         }
 
-        if (Missing(CeremonyRound.Roster, present, Committee.Members) is { } waiting)
+        if (Missing(CeremonyRound.Roster, present, Committee.Validators) is { } waiting)
             return waiting;
         _roster = Roster.Of([.. present.Values], replica => board.NameOf(CeremonyRound.Roster, replica));
         return null;
@@ -91,7 +91,7 @@ internal sealed partial class Ceremony
     /// <summary>Digests of the previous round's messages, by replica.</summary>
     private ImmutableArray<string> SeenBefore(CeremonyRound round) => round is CeremonyRound.Commit or CeremonyRound.Confirm
         ? []
-        : [.. Committee.Members.Select(replica => _digests.GetValueOrDefault((round - 1, replica), ""))];
+        : [.. Committee.Validators.Select(replica => _digests.GetValueOrDefault((round - 1, replica), ""))];
 
     /// <summary>Describes how the sender saw the previous round differently; null if it did not. Ignores excluded replicas.</summary>
     private string? DifferentView(CeremonyRound round, CeremonyMessage message)
@@ -104,7 +104,7 @@ internal sealed partial class Ceremony
         {
             if (expected[i].Length == 0 || expected[i] == message.Seen[i])
                 continue;
-            var (word, author) = (CeremonyMessageFile.Word(round - 1), Committee.MemberAt(i));
+            var (word, author) = (CeremonyMessageFile.Word(round - 1), Committee.ValidatorAt(i));
             if (message.Seen[i].Length == 0)
                 return $"{message.From} has excluded {author} since {word}, but this operator has not; "
                     + "all operators must exclude the same replicas";

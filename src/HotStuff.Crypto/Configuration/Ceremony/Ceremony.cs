@@ -43,7 +43,7 @@ internal sealed partial class Ceremony(CeremonyState state, ICeremonyBoard board
         using var polynomial = state.Polynomial();
         foreach (var replica in state.LeftOut)
             _disqualified[replica] = "left out by the operators";
-        var dealers = Committee.Members.Except(state.LeftOut).ToArray();
+        var dealers = Committee.Validators.Except(state.LeftOut).ToArray();
         if (Gather(CeremonyRound.Commit, dealers, () => Dealing.CommitTo(Roster, Me, polynomial.Commit())) is { } committing)
             return committing;
         if (Gather(CeremonyRound.Deal, dealers, () => Dealing.Deal(Roster, Me, polynomial, state.EncryptionSecret)) is { } dealing)

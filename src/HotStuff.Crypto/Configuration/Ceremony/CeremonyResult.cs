@@ -31,7 +31,7 @@ internal sealed class CeremonyResult
         _statement = HashedMessage.Of(buffer[..writer.Length]);
     }
 
-    private IEnumerable<Validator> Validators => _roster.Committee.Members.Select(replica =>
+    private IEnumerable<Validator> Validators => _roster.Committee.Validators.Select(replica =>
     {
         var member = _roster.MemberOf(replica);
         return new Validator(replica, member.IdentityKey, BlsKeyText.Of(_group.ShareKey(_roster.ParticipantOf(replica))), member.Address);

@@ -37,7 +37,7 @@ internal static class CeremonyStateFile
 
         var polynomial = fields.Secret("polynomial", enrolment.Terms.Coefficients * BlsSecretKey.Size);
         var currentShare = enrolment.Terms.Next is { IsRefresh: true } ? fields.Secret("presentShare", Ed25519Keys.SecretSize) : null;
-        var leftOut = fields.Replicas("leftOut", enrolment.Terms.Replicas, enrolment.Terms.Committee.Members.Last().Index);
+        var leftOut = fields.Replicas("leftOut", enrolment.Terms.Replicas, enrolment.Terms.Committee.Validators.Last().Index);
         fields.NoOthers();
         return new CeremonyState(
             identity,

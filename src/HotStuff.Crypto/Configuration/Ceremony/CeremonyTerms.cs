@@ -27,7 +27,7 @@ internal sealed record CeremonyTerms(string Chain, int Replicas, string Protocol
     internal Committee Committee => Next?.Committee ?? Committee.Of(Protocol, Replicas);
 
     /// <summary>Member list for error messages.</summary>
-    internal string Members => Next is null ? $"0 to {Replicas - 1}" : string.Join(", ", Committee.Members.Select(member => member.Index));
+    internal string Members => Next is null ? $"0 to {Replicas - 1}" : string.Join(", ", Committee.Validators.Select(id => id.Index));
 
     /// <summary>Coefficients per polynomial, so that a quorum of shares determines it. A refresh omits the zero constant term.</summary>
     internal int Coefficients => Next is { IsRefresh: true } ? Committee.Quorum - 1 : Committee.Quorum;

@@ -32,7 +32,7 @@ internal static class Dealing
             secret.Sign(ProofStatement(roster, dealer, commitments.GroupKey), proof);
 
         var shares = ImmutableArray.CreateBuilder<string>(roster.Committee.Size);
-        foreach (var receiver in roster.Committee.Members)
+        foreach (var receiver in roster.Committee.Validators)
         {
             using var share = polynomial.Share(roster.ParticipantOf(receiver));
             shares.Add(SealedShare.Seal(encryptionSecret, roster, dealer, receiver, share));

@@ -69,7 +69,7 @@ internal sealed record EpochPlan(EpochTerms Terms)
     public Validator Find(ReplicaId replica) => Committee.PositionOf(replica) is var position and >= 0
         ? Terms.Validators[position]
         : throw new ConfigurationProblemException(
-            $"{replica} is not a validator of epoch {Terms.Epoch.Number}; allowed: {string.Join(", ", Committee.Members)}");
+            $"{replica} is not a validator of epoch {Terms.Epoch.Number}; allowed: {string.Join(", ", Committee.Validators)}");
 
     private void Check(string source)
     {

@@ -88,7 +88,7 @@ internal static class EpochFile
         fields.NoOthers();
         return revocation;
 
-        string Key(string name) => Convert.ToHexStringLower(fields.Bytes(name, SegmentProof.KeySize));
+        string Key(string name) => Convert.ToHexStringLower(fields.Bytes(name, BatchProof.KeySize));
     }
 
     private static Salvage? DecodeSalvage(JsonFields fields)

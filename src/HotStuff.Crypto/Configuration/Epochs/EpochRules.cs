@@ -54,7 +54,7 @@ internal static class EpochRules
             observer => next.FindNode(observer.Replica) is { } later && later.IdentityKey != observer.IdentityKey) is { } rekeyed)
             return $"the identity key of the observer {rekeyed.Replica} cannot change; remove it, and add an observer with a new number";
         if (next.Commitments.FirstOrDefault() is { } key && key == current.Commitments.FirstOrDefault()
-            && !next.Committee.Members.SequenceEqual(current.Committee.Members))
+            && !next.Committee.Validators.SequenceEqual(current.Committee.Validators))
         {
             return "the members changed but the group key did not: a removed replica could still sign with its old share";
         }
@@ -82,7 +82,7 @@ internal static class EpochRules
         var (full, rest) = ((int)(bytes / longest), (int)(bytes % longest));
         var (commands, lengths) = rest == 0 ? (full, 0) : (full + 1, Varint.SizeOf(rest));
         lengths += full * Varint.SizeOf(longest);
-        var size = CommandSegment.HeaderSize + lengths + bytes;
+        var size = CommandBatch.HeaderSize + lengths + bytes;
         if (limits.MaxCommandBytes > 0 && commands <= limits.MaxBlockCommands && size <= limits.MaxBlockBytes)
             return null;
         return $"an epoch change has {bytes} bytes and must fit in a block, "
@@ -144,7 +144,7 @@ internal sealed class ApprovedChanges(EpochConfiguration current, int latestVers
     // CPU time than a busy replica has, and so keep the change from committing.
     private volatile byte[] _lastApproved = [];
 
-    public bool IsApproved(CommandSegment change)
+    public bool IsApproved(CommandBatch change)
     {
         if (change.Encoded.Span.SequenceEqual(_lastApproved))
             return true;

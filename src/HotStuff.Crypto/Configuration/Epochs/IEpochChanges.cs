@@ -6,5 +6,5 @@ namespace HotStuff.Crypto;
 internal interface IEpochChanges
 {
     /// <summary>Whether the change is valid and approved by quorums of both epochs. Never throws on peer input.</summary>
-    bool IsApproved(CommandSegment change);
+    bool IsApproved(CommandBatch change);
 }

@@ -115,10 +115,10 @@ internal sealed class NextEpoch
     public static NextEpoch Load(string path) => EpochFile.Decode(path, ConfigurationFile.Read(path, MaxFileBytes));
 
     /// <summary>Decodes an epoch change; null unless encoded exactly as by <see cref="ToChange"/>.</summary>
-    public static NextEpoch? TryRead(CommandSegment change) => TryReadWith(change, validate: null);
+    public static NextEpoch? TryRead(CommandBatch change) => TryReadWith(change, validate: null);
 
     /// <summary>Like <see cref="TryRead"/>, for a caller that caches the slow validation of the keys.</summary>
-    internal static NextEpoch? TryReadWith(CommandSegment change, Func<EpochTerms, EpochConfiguration>? validate)
+    internal static NextEpoch? TryReadWith(CommandBatch change, Func<EpochTerms, EpochConfiguration>? validate)
     {
         if (!EpochChange.IsChange(change))
             return null;
@@ -189,7 +189,7 @@ internal sealed class NextEpoch
     /// Counts the approvals by current validators; null if the change is malformed. The sender is untrusted, so this method bounds its
     /// work: it validates no new keys, and verifies at most two approvals per replica.
     /// </summary>
-    internal static (Digest Draft, int Count)? CountApprovals(CommandSegment change, EpochConfiguration current)
+    internal static (Digest Draft, int Count)? CountApprovals(CommandBatch change, EpochConfiguration current)
     {
         try
         {
@@ -207,7 +207,7 @@ internal sealed class NextEpoch
     }
 
     /// <summary>Reads a verified change, without validating its keys again.</summary>
-    internal static DraftSummary Summarize(CommandSegment change, EpochConfiguration current)
+    internal static DraftSummary Summarize(CommandBatch change, EpochConfiguration current)
     {
         var terms = EpochFile.DecodeTerms(JsonFields.Parse("the change", EpochChange.ConfigurationOf(change)));
         return new DraftSummary(
@@ -216,7 +216,7 @@ internal sealed class NextEpoch
     }
 
     /// <summary>Encodes the epoch change command within the current epoch's limits.</summary>
-    public CommandSegment ToChange(ProtocolLimits limits)
+    public CommandBatch ToChange(ProtocolLimits limits)
     {
         return EpochChange.Create(
             Configuration.Epoch, EpochFile.Encode(this, indented: false), limits.MaxCommandBytes, Configuration.Salvage);
@@ -277,7 +277,7 @@ internal sealed class NextEpoch
         var approved = ApprovedBy(configuration);
         if (approved.Count >= configuration.Committee.Quorum)
             return null;
-        var others = configuration.Committee.Members.Except(approved)
+        var others = configuration.Committee.Validators.Except(approved)
             .Select(replica => before is not null && before.Find(replica) is null ? Noted(replica, "new")
                 : Approvers.Contains(replica) ? Noted(replica, "with its other key")
                 : names.Label(replica));

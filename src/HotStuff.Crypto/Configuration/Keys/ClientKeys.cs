@@ -18,7 +18,7 @@ internal sealed class ClientKeys : IClientKeys
 
     public bool Verify(ReadOnlySpan<byte> sessionKey, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature)
     {
-        if (sessionKey.Length != SegmentProof.KeySize || signature.Length != SegmentProof.SignatureSize)
+        if (sessionKey.Length != BatchProof.KeySize || signature.Length != BatchProof.SignatureSize)
             return false;
         return Use(sessionKey) is { } verifier
             ? verifier.Verify(message, signature)

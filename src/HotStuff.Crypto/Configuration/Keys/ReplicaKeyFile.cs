@@ -50,7 +50,7 @@ public static class ReplicaKeyFile
         var epoch = $"epoch {configuration.Epoch.Number}";
         if (configuration.FindNode(keys.Replica) is { } validator)
             return RequireKeys(fields, keys, validator, $"{keys.Replica}", epoch);
-        var members = string.Join(", ", configuration.Committee.Members.Select(member => member.Index));
+        var members = string.Join(", ", configuration.Committee.Validators.Select(id => id.Index));
         throw fields.Problem("replica", $"{keys.Replica.Index}", $"{members}, the validators of {epoch}");
     }
 

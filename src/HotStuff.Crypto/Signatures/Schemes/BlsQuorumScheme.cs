@@ -45,7 +45,7 @@ internal abstract class BlsQuorumScheme : IQuorumScheme
         return _keys.TryCombine(Hash(statement), [.. shares.Select(ShareOf)], combined, bad)
             ? new CombineResult.Combined(
                 new Signature(CertificateOf(shares.Take(Committee.Quorum).Select(share => share.Signer), combined)))
-            : new CombineResult.BadShares([.. bad.Select(participant => Committee.MemberAt(participant - 1))]);
+            : new CombineResult.BadShares([.. bad.Select(participant => Committee.ValidatorAt(participant - 1))]);
     }
 
     public abstract bool VerifyCombined(ReadOnlySpan<byte> statement, Signature combined);

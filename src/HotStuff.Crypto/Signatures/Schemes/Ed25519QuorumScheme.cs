@@ -69,7 +69,7 @@ internal sealed class Ed25519QuorumScheme : IQuorumScheme
         if (bad.Count > 0)
             return new CombineResult.BadShares(bad);
 
-        ReplicaId[] signers = [.. _committee.Members.Where((_, position) => good[position] is not null).Take(_committee.Quorum)];
+        ReplicaId[] signers = [.. _committee.Validators.Where((_, position) => good[position] is not null).Take(_committee.Quorum)];
         if (signers.Length < _committee.Quorum)
             throw new ArgumentException($"shares of {signers.Length} signers, {_committee.Quorum} are needed", nameof(shares));
 

@@ -32,7 +32,7 @@ internal static class SignerBitmap
                 continue;
             if (i >= committee.Size)
                 return null;
-            signers.Add(committee.MemberAt(i));
+            signers.Add(committee.ValidatorAt(i));
         }
 
         return signers.Count == committee.Quorum ? signers : null;

@@ -54,7 +54,7 @@ internal sealed class CarriedKeys(EpochConfiguration kept, EpochConfiguration lo
     ];
 
     /// <summary>Drafts the salvage with these changes, and with further ones, which take precedence.</summary>
-    public NextEpoch Draft(Salvage salvage, DraftedMembers members, OwnerChanges owners, IEnumerable<Revocation> further) =>
+    public NextEpoch Draft(Salvage salvage, DraftedValidators members, OwnerChanges owners, IEnumerable<Revocation> further) =>
         NextEpoch.DraftWithObservers(
             kept,
             members.Observers,

@@ -26,7 +26,7 @@ internal sealed record DrillPlan(string GenesisFile, string BackupFile) : Offlin
         {
             Restores = new(kept.Validators.Select((_, i) => Salvage.FirstView.Plus(i))),
         };
-        var draft = plan.Carried.Draft(salvage, new MemberChanges().Make(kept), new OwnerChanges { Founders = genesis.Founders }, []);
+        var draft = plan.Carried.Draft(salvage, new ValidatorChanges().Make(kept), new OwnerChanges { Founders = genesis.Founders }, []);
         return EpochRules.NoRoom(EpochFile.EncodedBytes(draft.Configuration.Terms) + salvage.Encode().Length, kept.Limits);
     }
 

@@ -80,7 +80,7 @@ internal sealed class EpochPalette : ICommandPalette
         var links = peers.Links.Concat(peers.Observers).Where(link => link.Proven).Select(link => link.Address.Replica).ToList();
         var epoch = node.Configuration;
         var neighbours = node.Neighbours;
-        var joining = neighbours.Next?.Committee.Members.Except(epoch.Committee.Members).ToList() ?? [];
+        var joining = neighbours.Next?.Committee.Validators.Except(epoch.Committee.Validators).ToList() ?? [];
         // Once a quorum of this epoch has signed a snapshot, the epoch's replicas can serve that snapshot without the departed replicas.
         var areNeeded = status.Checkpoint <= neighbours.End;
         var left = node.Owners.Labels(neighbours.Left);
@@ -88,7 +88,7 @@ internal sealed class EpochPalette : ICommandPalette
             new
             {
                 Epoch = epoch.Epoch.Number,
-                Validators = Names(epoch.Committee.Members),
+                Validators = Names(epoch.Committee.Validators),
                 Observers = Names(epoch.Observers.Select(observer => observer.Replica)),
                 Replica = $"{node.Self}",
                 Member = node.Owners.Of(node.Self),
@@ -236,7 +236,7 @@ internal static class EpochDraft
         var current = node.Configuration;
         var file = EpochPalette.PathOf(node, arguments.Text(Out) ?? EpochFile.NameOf(current.Epoch.Next));
         EpochFile.RequireNew(file);
-        var changes = new MemberChanges
+        var changes = new ValidatorChanges
         {
             Replaced = arguments.Text(Replaced),
             Added = arguments.Number(Added, 0, 1, Committee.MaxSize),

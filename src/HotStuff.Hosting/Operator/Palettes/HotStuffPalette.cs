@@ -61,7 +61,7 @@ internal sealed class HotStuffPalette : ICommandPalette
             status.PendingCommands,
             status.Timeouts,
             status.PeersProven,
-            Peers = epoch.Committee.Members.Count(member => member != context.Node.Self),
+            Peers = epoch.Committee.Validators.Count(id => id != context.Node.Self),
             Checkpoint = status.Checkpoint.Number,
             OldestBlock = status.Oldest.Number,
             status.BlocksFetched,

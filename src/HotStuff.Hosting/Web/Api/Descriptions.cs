@@ -173,7 +173,7 @@ internal sealed record ClusterHealthView(string Verdict, int Tolerates, IReadOnl
             validator.Replica.Index,
             Names.Of(validator.State),
             report.Silences.TryGetValue(validator.Replica, out var silence) ? (long)silence.TotalSeconds : null,
-            report.Status.SlowMembers.Contains(validator.Replica)))],
+            report.Status.SlowValidators.Contains(validator.Replica)))],
         health.OwnProblem);
 }
 

@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.IO.Enumeration;
 using HotStuff.Client;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Transport;
 
 namespace HotStuff.Web;
@@ -119,10 +119,10 @@ internal sealed class NodeMetrics : IDisposable
         ValidatorGauge(
             ValidatorSlow,
             "1 if this replica finds the validator slow as a leader, else 0",
-            (validator, report) => report.Status.SlowMembers.Contains(validator));
+            (validator, report) => report.Status.SlowValidators.Contains(validator));
         _meter.CreateObservableCounter(
             ValidatorUnpaid,
-            () => node.Configuration.Committee.Members.Select(one => Of(one, node.Counters.UnpaidBytesOf(one))),
+            () => node.Configuration.Committee.Validators.Select(one => Of(one, node.Counters.UnpaidBytesOf(one))),
             "By",
             "Size of the batches in the validator's blocks for which no member's history quota has paid");
 
@@ -130,7 +130,9 @@ internal sealed class NodeMetrics : IDisposable
 
         void ValidatorGauge(string name, string help, Func<Consensus.ReplicaId, NodeReport, bool> holds) => _meter.CreateObservableGauge(
             name,
-            () => _report is { } last && IsVoting() ? node.Configuration.Committee.Members.Select(one => Flag(one, holds(one, last))) : [],
+            () => _report is { } last && IsVoting()
+                ? node.Configuration.Committee.Validators.Select(one => Flag(one, holds(one, last)))
+                : [],
             unit: null,
             help);
 

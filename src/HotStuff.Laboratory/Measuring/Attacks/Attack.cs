@@ -40,9 +40,9 @@ internal sealed class Attack(HostileConnection gateway, Genesis genesis, ClientS
     public static IReadOnlyList<string> Kinds { get; } = [SignAgain, Conflict, Expire, Flood, SmallFlood, QueryFlood];
 
     /// <summary>The session's first batch on a chain with authorities.</summary>
-    public CommandSegment Presenting(GrantedKey grant) => Next(LongLife, [grant.UseIn(genesis.ChainId, signer.Client)]);
+    public CommandBatch Presenting(GrantedKey grant) => Next(LongLife, [grant.UseIn(genesis.ChainId, signer.Client)]);
 
-    public IEnumerable<CommandSegment> Batches(string kind) => kind switch
+    public IEnumerable<CommandBatch> Batches(string kind) => kind switch
     {
         SignAgain => SignedAgain(),
         Conflict => Endless(Conflicting),
@@ -52,7 +52,7 @@ internal sealed class Attack(HostileConnection gateway, Genesis genesis, ClientS
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "unknown attack"),
     };
 
-    private static IEnumerable<CommandSegment> Endless(Func<CommandSegment> make)
+    private static IEnumerable<CommandBatch> Endless(Func<CommandBatch> make)
     {
         while (true)
             yield return make();
@@ -60,7 +60,7 @@ internal sealed class Attack(HostileConnection gateway, Genesis genesis, ClientS
 
     private static long ShortLife() => (Random.Shared.Next(2) * MinLife) + Random.Shared.Next(8);
 
-    private IEnumerable<CommandSegment> SignedAgain()
+    private IEnumerable<CommandBatch> SignedAgain()
     {
         var largeDue = TimeSpan.Zero;
         while (true)
@@ -84,7 +84,7 @@ internal sealed class Attack(HostileConnection gateway, Genesis genesis, ClientS
     /// All connections use one session and derive the sequence number from the clock, so that they sign different commands under the same
     /// numbers.
     /// </summary>
-    private CommandSegment Conflicting()
+    private CommandBatch Conflicting()
     {
         const int CopiesPerGateway = 4;
         const int MaxCommands = 2;
@@ -96,20 +96,20 @@ internal sealed class Attack(HostileConnection gateway, Genesis genesis, ClientS
         return Sign(first, Random.Shared.NextInt64(2 * MinLife, LongLife), [.. commands]);
     }
 
-    private IEnumerable<CommandSegment> Flooding()
+    private IEnumerable<CommandBatch> Flooding()
     {
-        var fitting = (gateway.Welcome.MaxSegmentBytes - genesis.Limits.SegmentOverhead) / (command.Length + Varint.SizeOf(command.Length));
-        var count = (int)Math.Clamp(Math.Min(fitting, gateway.Welcome.MaxSegmentCommands), 1, MaxFloodCommands);
+        var fitting = (gateway.Welcome.MaxBatchBytes - genesis.Limits.BatchOverhead) / (command.Length + Varint.SizeOf(command.Length));
+        var count = (int)Math.Clamp(Math.Min(fitting, gateway.Welcome.MaxBatchCommands), 1, MaxFloodCommands);
         var commands = Enumerable.Repeat(command, count).ToArray();
         return Endless(() => Next(LongLife, commands));
     }
 
-    private CommandSegment Next(long life, ReadOnlyMemory<byte>[] commands)
+    private CommandBatch Next(long life, ReadOnlyMemory<byte>[] commands)
     {
         _next += commands.Length;
         return Sign(_next - commands.Length, life, commands);
     }
 
-    private CommandSegment Sign(long first, long life, ReadOnlyMemory<byte>[] commands) =>
-        CommandSegment.Create(genesis.ChainId, signer, first, new Height(gateway.Height + life), commands);
+    private CommandBatch Sign(long first, long life, ReadOnlyMemory<byte>[] commands) =>
+        CommandBatch.Create(genesis.ChainId, signer, first, new Height(gateway.Height + life), commands);
 }

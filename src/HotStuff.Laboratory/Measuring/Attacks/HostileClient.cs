@@ -67,7 +67,7 @@ internal sealed class HostileClient(BenchSpec spec, Genesis genesis, int number,
     }
 
     // Batches that overtook the grant would be denied, and cost the replicas little.
-    private static async Task PresentAsync(CommandSegment batch, HostileConnection connection, CancellationToken ending)
+    private static async Task PresentAsync(CommandBatch batch, HostileConnection connection, CancellationToken ending)
     {
         while (connection.Responses == 0)
         {

@@ -71,8 +71,8 @@ internal sealed class HostileConnection(Stream stream, FrameConnection frames) :
     }
 
     /// <exception cref="IOException">The gateway has closed the connection.</exception>
-    public ValueTask SubmitAsync(CommandSegment batch, CancellationToken cancellation) =>
-        frames.SendAsync(FrameType.Submit, new Submit { Segment = UnsafeByteOperations.UnsafeWrap(batch.Encoded) }, cancellation);
+    public ValueTask SubmitAsync(CommandBatch batch, CancellationToken cancellation) =>
+        frames.SendAsync(FrameType.Submit, new Submit { Batch = UnsafeByteOperations.UnsafeWrap(batch.Encoded) }, cancellation);
 
     public ValueTask QueryAsync(long id, byte[] query, CancellationToken cancellation) => frames.SendAsync(
         FrameType.QueryRequest, new QueryRequest { Id = (ulong)id, Query = UnsafeByteOperations.UnsafeWrap(query) }, cancellation);
@@ -123,7 +123,7 @@ internal sealed class HostileConnection(Stream stream, FrameConnection frames) :
 
     private void OnReplies(Replies replies)
     {
-        foreach (var result in replies.Segments)
+        foreach (var result in replies.Batches)
         {
             NoteHeight(result.Height);
             Interlocked.Increment(ref _responses);

@@ -34,7 +34,7 @@ internal sealed class BoundsCheck
     public long Bytes => _bytes.Values.Sum();
 
     /// <summary>The part of <see cref="Bytes"/> that is results kept for retries, or the state writer's copy of them.</summary>
-    public long ResultBytes => _bytes.GetValueOrDefault("SegmentResults.Encoded") + _bytes.GetValueOrDefault("StateWriter._part");
+    public long ResultBytes => _bytes.GetValueOrDefault("BatchResults.Encoded") + _bytes.GetValueOrDefault("StateWriter._part");
 
     /// <summary>The fields that hold most of <see cref="Bytes"/>.</summary>
     public string Largest => string.Join(", ", _bytes.OrderByDescending(held => held.Value).Take(3).Select(held => $"{held}"));
@@ -53,7 +53,7 @@ internal sealed class BoundsCheck
         ReadOnlyMemory<byte> slice => slice.Length,
         ArrayBufferWriter<byte> writer => writer.Capacity,
         Block block => block.Size,
-        CommandSegment batch => batch.Encoded.Length,
+        CommandBatch batch => batch.Encoded.Length,
         _ => ObjectBytes,
     };
 
@@ -61,7 +61,7 @@ internal sealed class BoundsCheck
     private static bool IsOwn(Type type) => !type.IsArray
         && type.Assembly != typeof(BoundsCheck).Assembly
         && type.Assembly.FullName!.StartsWith("HotStuff.", StringComparison.Ordinal)
-        && type != typeof(Block) && type != typeof(CommandSegment) && !type.IsAssignableTo(typeof(IStateMachine))
+        && type != typeof(Block) && type != typeof(CommandBatch) && !type.IsAssignableTo(typeof(IStateMachine))
         && !type.IsAssignableTo(typeof(IEntries)) && type != typeof(EntryStore);
 
     private static bool IsPair(object value) =>

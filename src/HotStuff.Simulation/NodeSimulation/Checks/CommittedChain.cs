@@ -158,7 +158,7 @@ internal sealed class CommittedChain(NodeWorld world)
                 return $"{node.Id} to catch up: it has executed height {status.Executed.Number} of {needed.Number}";
             if (node.Drive.Snapshots.All.FirstOrDefault(IsOfOtherHistory) is { } snapshot)
                 world.Fail(Checks.OneHistory, $"{node.Id} serves a checkpoint at height {snapshot.Height.Number} of another history");
-            if (status.Epoch == epoch && status.PeersProven > committee.Members.Count(member => member != node.Id))
+            if (status.Epoch == epoch && status.PeersProven > committee.Validators.Count(member => member != node.Id))
                 world.Fail(Checks.ShownTruly, $"{node.Id} counts {status.PeersProven} peers among {committee.Size} validators");
             statuses.Add(status);
         }

@@ -30,5 +30,5 @@ internal static class CutOffCheck
 
     // A removed node may still fetch old blocks. CommittedChain checks which ones it gets.
     private static bool IsConfidential(string manifest) => manifest is Manifests.Proposal or Manifests.ForwardedProposal
-        or Manifests.PassOn or Manifests.Spread or Manifests.CheckpointShare or Manifests.Checksums;
+        or Manifests.Forward or Manifests.Spread or Manifests.CheckpointShare or Manifests.Checksums;
 }

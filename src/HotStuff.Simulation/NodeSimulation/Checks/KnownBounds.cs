@@ -1,5 +1,5 @@
 using HotStuff.Cluster;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.StateMachine;
 using HotStuff.StateStore;
 using HotStuff.Typed;

@@ -5,8 +5,8 @@ namespace HotStuff.NodeSimulation;
 /// <summary>What one restore has given up: everything above the block that the owners approved. None of it may return.</summary>
 internal sealed class LostHistory(NodeWorld world, Block approved, IEnumerable<Block> committed) : IExecutionObserver
 {
-    private readonly ILookup<ClientId, SegmentKey> _batches = committed.Where(block => block.Height > approved.Height)
-        .SelectMany(block => block.Segments).ToLookup(batch => batch.Client, batch => batch.Key);
+    private readonly ILookup<ClientId, BatchKey> _batches = committed.Where(block => block.Height > approved.Height)
+        .SelectMany(block => block.Batches).ToLookup(batch => batch.Client, batch => batch.Key);
 
     private readonly HashSet<BlockId> _blocks = [.. committed.Where(block => block.Height > approved.Height).Select(block => block.Id)];
     private long _sequence;

@@ -57,12 +57,12 @@ internal sealed class Hoard(NodeWorld world, SimulatedNode node, Dice dice)
         if (Worst is not { } disk)
             return;
         var blocks = IsAbandoned(disk) ? _disks.SelectMany(one => one.Blocks).Where(world.Chain.IsAbandoned) : disk.Blocks;
-        var batches = blocks.SelectMany(block => block.Segments).ToList();
+        var batches = blocks.SelectMany(block => block.Batches).ToList();
         var some = batches.Skip(dice.Chance(500) ? 0 : dice.Below(batches.Count)).Take(PerRound).ToList();
         Send(
             peers,
             IsAbandoned(disk) ? "lost batches" : "old batches",
-            token => WireEncoder.Encode(new PassOn(token, node.Id, [.. some]), world.Operator.Current.Limits));
+            token => WireEncoder.Encode(new Forward(token, node.Id, [.. some]), world.Operator.Current.Limits));
     }
 
     public bool AnswerFromOldDisk(PeerMessageInFlight message)

@@ -65,7 +65,7 @@ internal sealed class HostileDrafts(NodeWorld world, SimulatedNode node, Simulat
         {
             foreach (var link in peers.Links.Where(link => link.IsUp))
             {
-                foreach (var frame in WireEncoder.Encode(new PassOn(link.Own, node.Id, [padded.ToChange(limits)]), limits))
+                foreach (var frame in WireEncoder.Encode(new Forward(link.Own, node.Id, [padded.ToChange(limits)]), limits))
                     link.Target.Tell(frame, ActorRefs.NoSender);
                 world.Count("padded changes");
             }

@@ -11,7 +11,7 @@ internal sealed class UnusedRestore
     private readonly NodeWorld _world;
     private readonly ReplicaId _sender;
     private readonly EpochConfiguration _epoch;
-    private readonly CommandSegment _change;
+    private readonly CommandBatch _change;
     private readonly ConsensusMessage[] _certificates = [];
 
     public UnusedRestore(NodeWorld world, ReplicaId sender, Backup backup, DateTimeOffset now)
@@ -29,7 +29,7 @@ internal sealed class UnusedRestore
         [
             new NextView(sender, backup.Certificate, verifier.Combine(skip, SharesOf(scope.Complaint(skip))).Certificate!.Value),
             // The message does not prove its sender, so the member also sends it in the names of the others.
-            .. _epoch.Committee.Members.Select(named =>
+            .. _epoch.Committee.Validators.Select(named =>
                 new EpochEnd(named, new Handover(verifier.Combine(end, SharesOf(scope.End(end))).Certificate!.Value, _change))),
         ];
     }
@@ -38,7 +38,7 @@ internal sealed class UnusedRestore
     {
         foreach (var link in peers.Links.Where(link => link.IsUp))
         {
-            var forwarded = WireEncoder.Encode(new PassOn(link.Own, _sender, [_change]), _epoch.Limits);
+            var forwarded = WireEncoder.Encode(new Forward(link.Own, _sender, [_change]), _epoch.Limits);
             foreach (var frame in forwarded.Concat(_certificates.Select(message => WireEncoder.Encode(message, link.Own))))
                 link.Target.Tell(frame, ActorRefs.NoSender);
             _world.Count(_certificates is [] ? "withdrawn restores offered" : "drills offered");

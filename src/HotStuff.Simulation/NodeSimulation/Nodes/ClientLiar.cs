@@ -18,7 +18,7 @@ internal sealed class ClientLiar
     private readonly Dictionary<ulong, ByteString> _provenKeys = [];
     private readonly Dictionary<ulong, ByteString> _latestQueries = [];
     private readonly Dictionary<ByteString, QueryReply> _staleReplies = [];
-    private readonly Dictionary<SegmentKey, CommandSegment> _submitted = [];
+    private readonly Dictionary<BatchKey, CommandBatch> _submitted = [];
     private ByteString _nonce = ByteString.Empty;
     private ByteString _earlierAnswer = ByteString.Empty;
     private ClientId _client;
@@ -89,7 +89,7 @@ internal sealed class ClientLiar
                 AnswerStale(request);
                 break;
             case FrameType.Submit when Parse(Parsers.Submit, frame) is { } submit:
-                OnSubmit(submit.Segment.Memory);
+                OnSubmit(submit.Batch.Memory);
                 break;
         }
     }
@@ -111,7 +111,7 @@ internal sealed class ClientLiar
     /// <summary>Sometimes rejects a batch that the replica orders nevertheless.</summary>
     private void OnSubmit(ReadOnlyMemory<byte> encoded)
     {
-        if (CommandSegment.TryRead(ref encoded, int.MaxValue) is not { } batch)
+        if (CommandBatch.TryRead(ref encoded, int.MaxValue) is not { } batch)
             return;
         if (ReceiptMark.IsOn(batch))
             _submitted[batch.Key] = batch;
@@ -146,14 +146,16 @@ internal sealed class ClientLiar
     private void Falsify(Replies replies)
     {
         _epoch = WireValues.Epoch(replies.Epoch);
-        foreach (var segment in replies.Segments)
-            segment.Results = Altered(segment.Results);
-        var batch = replies.Segments.Select(segment => WireValues.SignedResults(_client, segment)).OfType<SegmentResults>().ToList();
-        if (batch.Count > 0)
+        foreach (var batch in replies.Batches)
+            batch.Results = Altered(batch.Results);
+        var results = replies.Batches.Select(batch => WireValues.SignedResults(_client, batch)).OfType<BatchResults>().ToList();
+        if (results.Count > 0)
         {
             // The other results of a false tree are true, so the liar's signature ends up in their receipts.
-            var sent = replies.IsTree ? _submitted.GetValueOrDefault(new(_client, batch[0].FirstSequence, batch[0].Count)) : null;
-            var digest = sent is null ? SegmentResults.ReceiptsOf(batch) : ReceiptDigests.OfList([new ReceiptTree(sent, batch[0]).Digest]);
+            var sent = replies.IsTree ? _submitted.GetValueOrDefault(new(_client, results[0].FirstSequence, results[0].Count)) : null;
+            var digest = sent is null
+                ? BatchResults.ReceiptsOf(results)
+                : ReceiptDigests.OfList([new ReceiptTree(sent, results[0]).Digest]);
             var statement = _scope.Bind(SignedBytes.Reply(_chain, _epoch, _signer.Replica, _client, digest));
             (replies.IsTree, replies.Mac) = (sent is not null, ByteString.Empty);
             replies.Signature = ByteString.CopyFrom(_signer.Sign(statement).Bytes.Span);

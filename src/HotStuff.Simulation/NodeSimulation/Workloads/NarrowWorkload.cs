@@ -40,7 +40,7 @@ internal sealed class NarrowWorkload(NodeWorld world, NarrowPlan plan) : Workloa
     public override void Verify()
     {
         var committed = Enumerable.Range(1, (int)World.Chain.Height.Number)
-            .SelectMany(height => World.Chain.Find(new Height(height))!.Segments)
+            .SelectMany(height => World.Chain.Find(new Height(height))!.Batches)
             .DistinctBy(batch => batch.Key)
             .Sum(batch => (long)batch.Encoded.Length);
         var (sent, factor) = (World.Nodes.Sum(node => node.Machine.Uplink!.SentBytes), 2 * World.Nodes.Count);
@@ -75,7 +75,7 @@ internal sealed class NarrowWorkload(NodeWorld world, NarrowPlan plan) : Workloa
             }
         }));
         await RequestAsync(client);
-        World.Count("batches on narrow links", client.Raw.Statistics.SegmentsSent);
+        World.Count("batches on narrow links", client.Raw.Statistics.BatchesSent);
         World.Count("retries on narrow links", client.Raw.Statistics.Resends);
     }
 

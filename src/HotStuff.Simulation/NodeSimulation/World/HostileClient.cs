@@ -169,7 +169,7 @@ internal sealed class HostileClient(
             0 => connection.WriteAsync(junk.Memory),
             1 => SendAsync(FrameType.ProposeEpoch, new ProposeEpoch { Change = junk }),
             2 => SendAsync(FrameType.AddressNotices, new AddressNotices { Encoded = { junk } }),
-            3 => SendAsync(FrameType.Submit, new Submit { Segment = junk }),
+            3 => SendAsync(FrameType.Submit, new Submit { Batch = junk }),
             _ => SendAsync(dice.Pick(Enum.GetValues<FrameType>()), new Refused { Text = "junk" }),
         });
     }
@@ -192,10 +192,10 @@ internal sealed class HostileClient(
 
     private ValueTask SubmitAsync(long first, Height validUntil, ReadOnlyMemory<byte>[] commands)
     {
-        var batch = CommandSegment.Create(Chain, _session, first, validUntil, commands);
+        var batch = CommandBatch.Create(Chain, _session, first, validUntil, commands);
         if (world.Plan.HasAuthorities && world.Nodes[replica.Index].Process is { } gateway)
             world.Chain.Strangers.Sent(batch, gateway);
-        return SendAsync(FrameType.Submit, new Submit { Segment = ByteString.CopyFrom(batch.Encoded.Span) });
+        return SendAsync(FrameType.Submit, new Submit { Batch = ByteString.CopyFrom(batch.Encoded.Span) });
     }
 
     private ValueTask SendAsync(FrameType type, IMessage message) => frames.SendAsync(type, message, CancellationToken.None);

@@ -26,7 +26,7 @@ public sealed class EpochCeremonyTests : IDisposable
 
         Assert.All(finished, one => Assert.True(one.Keys.HasKeysOf(one.Next.Configuration.Find(one.Keys.Replica)!)));
         var (next, scheme) = (finished[0].Next.Configuration, finished[0].Next.Configuration.CreateScheme());
-        Assert.Equal([new(0), new(1), new(2), new(4)], next.Committee.Members);
+        Assert.Equal([new(0), new(1), new(2), new(4)], next.Committee.Validators);
         Assert.Equal(First.Genesis.Validators[2].IdentityKey, next.Find(new ReplicaId(2))!.IdentityKey);
         Assert.True(finished[0].Next.MayFollow(Current));
         Assert.True(scheme.VerifyCombined(Statement, Combine(scheme, Shares([.. finished.Skip(1).Select(one => one.Keys)]))!.Value));
@@ -152,7 +152,7 @@ public sealed class EpochCeremonyTests : IDisposable
     }
 
     private static IEnumerable<CeremonyState> Begin(EpochPlan plan) =>
-        plan.Committee.Members.Select(replica => CeremonyState.New(plan, replica, replica.Index < 4 ? First.Keys[replica.Index] : null));
+        plan.Committee.Validators.Select(replica => CeremonyState.New(plan, replica, replica.Index < 4 ? First.Keys[replica.Index] : null));
 
     private static CeremonyStep.FinishEpoch[] Finish(EpochPlan plan)
     {

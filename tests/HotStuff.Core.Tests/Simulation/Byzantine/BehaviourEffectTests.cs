@@ -212,8 +212,8 @@ public class BehaviourEffectTests
             run.Refused += (reason, count) => refused += reason == Refusal.OverBound ? count : 0;
             run.Ended += () =>
             {
-                foreach (var segment in run.HonestChain.SelectMany(block => block.Segments))
-                    (madeUp, real) = Flooder.IsMadeUp(segment) ? (madeUp + segment.Count, real) : (madeUp, real + segment.Count);
+                foreach (var batch in run.HonestChain.SelectMany(block => block.Batches))
+                    (madeUp, real) = Flooder.IsMadeUp(batch) ? (madeUp + batch.Count, real) : (madeUp, real + batch.Count);
             };
         });
 
@@ -239,8 +239,8 @@ public class BehaviourEffectTests
             };
             run.Forwards += passed =>
             {
-                var ordered = run.HonestChain.SelectMany(block => block.Segments).Select(segment => segment.Key).ToHashSet();
-                forwarded += passed.Segments.Any(segment => ordered.Contains(segment.Key)) ? 1 : 0;
+                var ordered = run.HonestChain.SelectMany(block => block.Batches).Select(batch => batch.Key).ToHashSet();
+                forwarded += passed.Batches.Any(batch => ordered.Contains(batch.Key)) ? 1 : 0;
             };
             run.Refused += (reason, count) => late += reason == Refusal.OldView ? count : 0;
         });

@@ -9,7 +9,7 @@ namespace HotStuff.Simulation.Tests;
 /// </summary>
 internal sealed class ByzantineRun
 {
-    private const int Segments = 12;
+    private const int Batches = 12;
 
     private readonly Random _random;
     private readonly Invariants _invariants;
@@ -56,7 +56,7 @@ internal sealed class ByzantineRun
         Cluster.Deliver = _ => _random.NextDouble() >= loss;
         Cluster.Latency = _ => TimeSpan.FromMilliseconds(_random.NextDouble() < 0.1 ? _random.Next(80) : 1 + _random.Next(5));
         Cluster.Start();
-        for (var i = 1; i <= Segments; i++)
+        for (var i = 1; i <= Batches; i++)
         {
             Submit(i);
             Submit(1 + _random.Next(i));
@@ -69,7 +69,7 @@ internal sealed class ByzantineRun
             Remind(attempt);
         Assert.True(
             HonestHaveExecutedAll(),
-            $"executed: {string.Join(' ', _honest.Select(Executed))} of {Segments}");
+            $"executed: {string.Join(' ', _honest.Select(Executed))} of {Batches}");
         _invariants.CheckExecuted();
         Cluster.AssertSafe();
         return _byzantine.Sum(replica => replica.Behaviour!.Acts);
@@ -79,18 +79,18 @@ internal sealed class ByzantineRun
     private void Remind(int attempt)
     {
         foreach (var replica in Cluster.Replicas)
-            replica.Advance(new ReplicaEvent.PeerProven(
+            replica.Advance(new ReplicaEvent.PeerAuthenticated(
                 Cluster.Replicas[(replica.Node + 1 + (attempt % (Cluster.Replicas.Count - 1))) % Cluster.Replicas.Count].Id));
     }
 
     private int Executed(SimulatedReplica replica) =>
-        replica.CommittedSegments().Where(segment => segment.Client == _client.Client).Select(segment => segment.FirstSequence).Distinct().Count();
+        replica.CommittedBatches().Where(batch => batch.Client == _client.Client).Select(batch => batch.FirstSequence).Distinct().Count();
 
-    private bool HonestHaveExecutedAll() => _honest.All(replica => Executed(replica) == Segments);
+    private bool HonestHaveExecutedAll() => _honest.All(replica => Executed(replica) == Batches);
 
     private void Submit(int number) =>
         Cluster.Submit(_honest[_random.Next(_honest.Count)].Id, Command(number));
 
-    private CommandSegment Command(int number) => CommandSegment.Create(
+    private CommandBatch Command(int number) => CommandBatch.Create(
         Cluster.Keys.Committee.Chain, _client, number, new Height(1_000), [KeyValueCommand.Increment("count"u8, 1)]);
 }

@@ -6,7 +6,7 @@ namespace HotStuff.Simulation.Tests;
 /// <summary>Four simulated replicas with the default settings of a node, and honest clients beside whatever a test does to them.</summary>
 internal sealed class DefaultCluster
 {
-    private readonly Dictionary<SegmentKey, TimeSpan> _submitted = [];
+    private readonly Dictionary<BatchKey, TimeSpan> _submitted = [];
     private readonly List<TimeSpan> _latencies = [];
     private long _clients = 1_000;
 
@@ -28,16 +28,16 @@ internal sealed class DefaultCluster
     public SimulatedCluster Cluster { get; }
 
     /// <summary>Called just after a gateway gets an honest batch.</summary>
-    public Action<CommandSegment> Submitted { get; set; } = _ => { };
+    public Action<CommandBatch> Submitted { get; set; } = _ => { };
 
     public static TimeSpan Ms(double milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 
     public ModelClientSigner NewClient() => new(Cluster.Keys.Committee.Chain, ++_clients);
 
-    public CommandSegment Batch(IClientSigner client, long sequence, long validUntil = 1_000_000, int bytes = 0, int commands = 1)
+    public CommandBatch Batch(IClientSigner client, long sequence, long validUntil = 1_000_000, int bytes = 0, int commands = 1)
     {
         ReadOnlyMemory<byte> command = KeyValueCommand.Put("key"u8, new byte[bytes]);
-        return CommandSegment.Create(
+        return CommandBatch.Create(
             Cluster.Keys.Committee.Chain, client, sequence, new Height(validUntil), [.. Enumerable.Repeat(command, commands)]);
     }
 
@@ -63,11 +63,11 @@ internal sealed class DefaultCluster
         return Cluster.RunUntil(() => _submitted.Count == 0, Ms(5_000)) ? _latencies.Max() : TimeSpan.MaxValue;
     }
 
-    private void NoteLatencies(SimulatedReplica replica, Block block, IReadOnlyList<SegmentResults> results)
+    private void NoteLatencies(SimulatedReplica replica, Block block, IReadOnlyList<BatchResults> results)
     {
-        foreach (var segment in replica.Node == 0 ? block.Segments : [])
+        foreach (var batch in replica.Node == 0 ? block.Batches : [])
         {
-            if (_submitted.Remove(segment.Key, out var at))
+            if (_submitted.Remove(batch.Key, out var at))
                 _latencies.Add(Cluster.Now - at);
         }
     }

@@ -15,12 +15,12 @@ public class ExpiringBatchTests
         var run = new DefaultCluster(protocol, delayMs: 1);
         run.WorstHonestLatency();
         var client = run.NewClient();
-        CommandSegment[] batches = [run.Batch(client, 1, bytes: 100), run.Batch(client, 1, validUntil: 1)];
+        CommandBatch[] batches = [run.Batch(client, 1, bytes: 100), run.Batch(client, 1, validUntil: 1)];
 
         foreach (var replica in run.Cluster.Replicas)
         {
             // Before any leader can propose the valid one.
-            replica.Advance(new ReplicaEvent.CommandsArrived([run.Batch(run.NewClient(), 1)], PassedOn: true));
+            replica.Advance(new ReplicaEvent.CommandsArrived([run.Batch(run.NewClient(), 1)], IsForwarded: true));
             foreach (var (i, batch) in batches.Index())
                 replica.Advance(Forwarded(batch, new ReplicaId((replica.Node + 1 + i) % 4)));
         }
@@ -63,6 +63,6 @@ public class ExpiringBatchTests
         Assert.InRange(run.WorstHonestLatency(), TimeSpan.Zero, 2 * usual);
     }
 
-    private static ReplicaEvent.CommandsArrived Forwarded(CommandSegment batch, ReplicaId peer) =>
-        new([batch], PassedOn: true) { ForwardedBy = peer };
+    private static ReplicaEvent.CommandsArrived Forwarded(CommandBatch batch, ReplicaId peer) =>
+        new([batch], IsForwarded: true) { ForwardedBy = peer };
 }

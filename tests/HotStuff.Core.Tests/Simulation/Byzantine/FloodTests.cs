@@ -48,7 +48,7 @@ public class FloodTests
         cluster.Run(TimeSpan.FromSeconds(1));
         if (floods)
         {
-            cluster.Deliver = envelope => envelope.Message is not Effect.PassOn || flooders.All(flooder => flooder.Node != envelope.ToNode);
+            cluster.Deliver = envelope => envelope.Message is not Effect.Forward || flooders.All(flooder => flooder.Node != envelope.ToNode);
             foreach (var flooder in flooders)
                 Flood(cluster, flooder, honest);
         }
@@ -74,7 +74,7 @@ public class FloodTests
         bool HasExecuted() => honest[0].State.HighestExecuted(Client) >= given;
     }
 
-    /// <summary>Two blocks of commands each millisecond, each segment as large as a block.</summary>
+    /// <summary>Two blocks of commands each millisecond, each batch as large as a block.</summary>
     private static void Flood(SimulatedCluster cluster, SimulatedReplica flooder, List<SimulatedReplica> honest)
     {
         var client = (flooder.Node + 1) * 1_000_000;
@@ -84,9 +84,9 @@ public class FloodTests
         {
             for (var i = 0; i < 2; i++)
             {
-                var segment = EmptyCommands(++client, BlockCommands);
+                var batch = EmptyCommands(++client, BlockCommands);
                 foreach (var replica in honest)
-                    cluster.Send(flooder.Id, replica.Id, new Effect.PassOn(replica.Id, [segment]));
+                    cluster.Send(flooder.Id, replica.Id, new Effect.Forward(replica.Id, [batch]));
             }
 
             cluster.Schedule(TimeSpan.FromMilliseconds(1), Again);

@@ -6,7 +6,7 @@ namespace HotStuff.Simulation.Tests;
 public class HostileBlockTests
 {
     [Fact]
-    public void A_block_that_suspends_everybody_is_rejected_and_later_commands_still_commit()
+    public void A_block_that_excludes_everybody_is_rejected_and_later_commands_still_commit()
     {
         var cluster = new SimulatedCluster(4, DefaultOptions, leaders: committee => new Reputation(committee));
         _ = new Invariants(cluster);
@@ -22,7 +22,7 @@ public class HostileBlockTests
             leader,
             Block.GenesisCertificate(chain),
             [],
-            [.. cluster.Keys.Committee.Members.Select(member => new Suspension(member, new View(1_000), 1))]);
+            [.. cluster.Keys.Committee.Validators.Select(member => new Exclusion(member, new View(1_000), 1))]);
         cluster.Send(
             leader,
             new ReplicaId(0),

@@ -20,7 +20,7 @@ public class HostileLaneTests
         var usual = run.WorstHonestLatency();
 
         // The liar learns of each batch at once, and tells two replicas. Without the liar's watermarks, these are not a quorum.
-        run.Cluster.Deliver = sent => sent is not { FromNode: 3, Message: LaneWatermarks or Effect.PassOn };
+        run.Cluster.Deliver = sent => sent is not { FromNode: 3, Message: LaneWatermarks or Effect.Forward };
         run.Submitted = batch =>
         {
             _number++;

@@ -14,7 +14,7 @@ internal sealed class WatchedRun
         _entered = new TimeSpan[run.Cluster.Replicas.Count];
         run.Cluster.Watch += envelope =>
         {
-            if (envelope.Message is Effect.PassOn passed && IsByzantine(envelope.From))
+            if (envelope.Message is Effect.Forward passed && IsByzantine(envelope.From))
                 Forwards(passed);
             if (envelope.Message is not ConsensusMessage message)
                 return;
@@ -42,7 +42,7 @@ internal sealed class WatchedRun
     public Action Forms { get; set; } = () => { };
 
     /// <summary>The Byzantine replica forwards commands to one peer.</summary>
-    public Action<Effect.PassOn> Forwards { get; set; } = _ => { };
+    public Action<Effect.Forward> Forwards { get; set; } = _ => { };
 
     /// <summary>An honest replica sends a message to one peer.</summary>
     public Action<ConsensusMessage> HonestSay { get; set; } = _ => { };

@@ -1,4 +1,4 @@
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -101,11 +101,11 @@ internal sealed class FakeCluster : IAsyncDisposable
     /// <summary>The same chain with another address for one replica.</summary>
     public void Move(int replica, int clientPort) => Genesis = Relocated(i => i == replica ? clientPort : Genesis.Validators[i].Address.Ports.Client);
 
-    /// <summary>Every replica executes a segment.</summary>
-    public void Execute(CommandSegment segment)
+    /// <summary>Every replica executes a batch.</summary>
+    public void Execute(CommandBatch batch)
     {
         foreach (var replica in Replicas)
-            replica.Execute(segment);
+            replica.Execute(batch);
     }
 
     public Task<HotStuffClient> ConnectAsync(Func<ClientOptions, ClientOptions>? configure = null)

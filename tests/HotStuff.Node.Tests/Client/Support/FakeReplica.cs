@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Google.Protobuf;
 using HotStuff.ClientProtocol;
 using HotStuff.Cluster;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -16,12 +16,12 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     private EpochChain? _chain;
     private readonly ConcurrentDictionary<ClientId, ClientConnection> _clients = new();
     private readonly ConcurrentDictionary<ClientConnection, byte> _connections = new();
-    private readonly ConcurrentQueue<CommandSegment> _received = new();
-    private readonly ConcurrentQueue<CommandSegment> _retries = new();
+    private readonly ConcurrentQueue<CommandBatch> _received = new();
+    private readonly ConcurrentQueue<CommandBatch> _retries = new();
     private readonly Lock _opening = new();
 
     // Replies for sessions that are not open here yet: the test or the other replicas may have been faster.
-    private readonly List<(ClientId Client, SegmentResults[] Batch)> _early = [];
+    private readonly List<(ClientId Client, BatchResults[] Batch)> _early = [];
     private ClientListener? _listener;
 
     public ReplicaId Replica => _signer.Replica;
@@ -38,13 +38,13 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     public ClientListener Listener => _listener!;
 
     /// <summary>Handles the commands that a client sent to this replica; by default all replicas execute them.</summary>
-    public Action<ClientConnection, CommandSegment> OnSubmitted { get; set; } = (_, segment) => cluster.Execute(segment);
+    public Action<ClientConnection, CommandBatch> OnSubmitted { get; set; } = (_, batch) => cluster.Execute(batch);
 
     /// <summary>Computes a command's result; by default the result is the command itself.</summary>
     public Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> Apply { get; set; } = command => command;
 
     /// <summary>Executes commands where a test wants more than <see cref="Apply"/>.</summary>
-    public Func<CommandSegment, SegmentResults>? OnExecuted { get; set; }
+    public Func<CommandBatch, BatchResults>? OnExecuted { get; set; }
 
     /// <summary>Whether the replica replies to executed commands.</summary>
     public bool Replies { get; set; } = true;
@@ -52,7 +52,7 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     /// <summary>Whether all results go through a <see cref="ResultSender"/>. By default, only those of marked batches do.</summary>
     public bool RepliesLikeGateway { get; set; }
 
-    /// <summary>Whether segments are released as soon as they arrive.</summary>
+    /// <summary>Whether batches are released as soon as they arrive.</summary>
     public bool Releases { get; set; } = true;
 
     /// <summary>The replica that is named as the next proposer; null for none.</summary>
@@ -90,11 +90,11 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     /// <summary>The height that the replica reports.</summary>
     public Height Height { get; set; } = new(7);
 
-    /// <summary>Segments that clients sent here.</summary>
-    public IReadOnlyCollection<CommandSegment> Received => _received;
+    /// <summary>Batches that clients sent here.</summary>
+    public IReadOnlyCollection<CommandBatch> Received => _received;
 
-    /// <summary>The received segments that were marked as retries.</summary>
-    public IReadOnlyCollection<CommandSegment> Retries => _retries;
+    /// <summary>The received batches that were marked as retries.</summary>
+    public IReadOnlyCollection<CommandBatch> Retries => _retries;
 
     public async Task StartAsync(ClientListenerOptions options)
     {
@@ -119,29 +119,29 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
             connection.TellEpoch(chain.Latest.Epoch);
     }
 
-    /// <summary>Answers a segment as if it had just been executed.</summary>
-    public void Execute(CommandSegment segment)
+    /// <summary>Answers a batch as if it had just been executed.</summary>
+    public void Execute(CommandBatch batch)
     {
         if (Replies)
-            Reply(segment.Client, ResultsOf(segment).For(segment));
+            Reply(batch.Client, ResultsOf(batch).For(batch));
     }
 
     /// <summary>Sends signed results to a client.</summary>
-    public void Reply(ClientId client, params SegmentResults[] batch)
+    public void Reply(ClientId client, params BatchResults[] results)
     {
         ClientConnection? connection;
         lock (_opening)
         {
             if (!_clients.TryGetValue(client, out connection))
-                _early.Add((client, batch));
+                _early.Add((client, results));
         }
 
         if (connection is not null)
-            Reply(connection, batch);
+            Reply(connection, results);
     }
 
     /// <summary>Sends the same results to every connected client, without a signature.</summary>
-    public void ReplyToAll(SegmentResults results)
+    public void ReplyToAll(BatchResults results)
     {
         foreach (var connection in _connections.Keys)
             connection.TrySendResults(WireValues.ToWire(Replica, Epoch.Genesis, [results], Signature.None, next: null));
@@ -153,14 +153,14 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
             connection.Close();
     }
 
-    public void Release(CommandSegment segment) => _clients[segment.Client].Release(segment);
+    public void Release(CommandBatch batch) => _clients[batch.Client].Release(batch);
 
     public void Connected(ClientConnection connection)
     {
         _connections[connection] = 0;
         // Like the real gateway: an epoch may have begun between the handshake and the opening of the session.
         connection.TellEpoch(Chain.Latest.Epoch);
-        List<(ClientId Client, SegmentResults[] Batch)> early;
+        List<(ClientId Client, BatchResults[] Batch)> early;
         lock (_opening)
         {
             _clients[connection.ClientId] = connection;
@@ -172,18 +172,18 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
             Reply(connection, batch);
     }
 
-    public void Submitted(ClientConnection connection, CommandSegment segment)
+    public void Submitted(ClientConnection connection, CommandBatch batch)
     {
-        _received.Enqueue(segment);
+        _received.Enqueue(batch);
         if (Releases)
-            connection.Release(segment);
-        OnSubmitted(connection, segment);
+            connection.Release(batch);
+        OnSubmitted(connection, batch);
     }
 
-    public void Retried(ClientConnection connection, CommandSegment segment)
+    public void Retried(ClientConnection connection, CommandBatch batch)
     {
-        _retries.Enqueue(segment);
-        Submitted(connection, segment);
+        _retries.Enqueue(batch);
+        Submitted(connection, batch);
     }
 
     public void Queried(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast)
@@ -258,9 +258,9 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
 
     public ValueTask DisposeAsync() => _listener?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    private SegmentResults ResultsOf(CommandSegment segment) => OnExecuted?.Invoke(segment) ?? Results.Of(segment, Apply, Height);
+    private BatchResults ResultsOf(CommandBatch batch) => OnExecuted?.Invoke(batch) ?? Results.Of(batch, Apply, Height);
 
-    private void Reply(ClientConnection client, params SegmentResults[] batch)
+    private void Reply(ClientConnection client, params BatchResults[] batch)
     {
         var (chain, of) = (cluster.Genesis.ChainId, batch[0].Client);
         if (RepliesLikeGateway || batch[0].MarkedBatch is not null)
@@ -270,8 +270,8 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
         }
 
         var statement = cluster.Genesis.Limits.SignedCommands
-            ? SignedBytes.Reply(chain, Chain.Latest.Epoch, Replica, of, SegmentResults.ReceiptsOf(batch))
-            : SignedBytes.Reply(chain, Replica, of, SegmentResults.DigestOf(batch));
+            ? SignedBytes.Reply(chain, Chain.Latest.Epoch, Replica, of, BatchResults.ReceiptsOf(batch))
+            : SignedBytes.Reply(chain, Replica, of, BatchResults.DigestOf(batch));
         var signature = Sign(_signer.Sign(Chain.Latest.Committee.Scope.Bind(statement)));
         client.TrySendResults(WireValues.ToWire(Replica, Chain.Latest.Epoch, batch, signature, Proposer));
     }

@@ -30,7 +30,7 @@ internal sealed class GarbageReplica : IAsyncDisposable
 
     private async Task ServeAsync(ReplicaId replica, Committee committee)
     {
-        var welcome = new Welcome { Replica = (uint)replica.Index, N = (uint)committee.Size, MaxSegmentBytes = uint.MaxValue };
+        var welcome = new Welcome { Replica = (uint)replica.Index, N = (uint)committee.Size, MaxBatchBytes = uint.MaxValue };
         var bytes = new ArrayBufferWriter<byte>();
         Frame.Write(bytes, FrameType.Welcome, welcome, welcome.CalculateSize());
         bytes.Write((ReadOnlySpan<byte>)[0xff, 0xff, 0xff, 0xff, 5, 1, 2, 3]);

@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Google.Protobuf;
 using HotStuff.ClientProtocol;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -107,17 +107,17 @@ internal sealed class RawClient : IDisposable
 
     public Hello Hello(Genesis genesis) => genesis.Limits.SignedCommands ? SignedHello(genesis.ChainId) : Hello(genesis.ChainId);
 
-    public CommandSegment Segment(long first, params byte[][] commands)
+    public CommandBatch Batch(long first, params byte[][] commands)
     {
         var batch = commands.Select(command => (ReadOnlyMemory<byte>)command).ToArray();
         return _session is var (chain, signer)
-            ? CommandSegment.Create(chain, signer, first, new Height(1_000_000), batch)
-            : CommandSegment.Create(ClientId, first, batch);
+            ? CommandBatch.Create(chain, signer, first, new Height(1_000_000), batch)
+            : CommandBatch.Create(ClientId, first, batch);
     }
 
     public Task SendAsync(FrameType type, IMessage message) => SendAsync(Encode(type, message));
 
-    public Task SendAsync(CommandSegment segment) => SendAsync(FrameType.Submit, new Submit { Segment = ByteString.CopyFrom(segment.Encoded.Span) });
+    public Task SendAsync(CommandBatch batch) => SendAsync(FrameType.Submit, new Submit { Batch = ByteString.CopyFrom(batch.Encoded.Span) });
 
     public async Task SendAsync(byte[] bytes)
     {

@@ -5,34 +5,34 @@ namespace HotStuff.Client.Tests.Support;
 
 internal static class Results
 {
-    /// <summary>Results of a segment in which every command ran.</summary>
-    public static SegmentResults Of(CommandSegment segment, Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> apply, Height height = default, Digest? commands = null)
+    /// <summary>Results of a batch in which every command ran.</summary>
+    public static BatchResults Of(CommandBatch batch, Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> apply, Height height = default, Digest? commands = null)
     {
         var encoded = new ArrayBufferWriter<byte>();
-        foreach (var command in segment)
+        foreach (var command in batch)
             Append(encoded, CommandStatus.Executed, apply(command).Span);
-        return SegmentResults.TryRead(segment.Client, segment.FirstSequence, segment.Count, encoded.WrittenMemory, ExecutionOf(segment, height, commands))!;
+        return BatchResults.TryRead(batch.Client, batch.FirstSequence, batch.Count, encoded.WrittenMemory, ExecutionOf(batch, height, commands))!;
     }
 
-    /// <summary>Results of a segment in which all commands have the same status.</summary>
-    public static SegmentResults Of(CommandSegment segment, CommandStatus status, Digest? commands = null)
+    /// <summary>Results of a batch in which all commands have the same status.</summary>
+    public static BatchResults Of(CommandBatch batch, CommandStatus status, Digest? commands = null)
     {
         var encoded = new ArrayBufferWriter<byte>();
-        for (var i = 0; i < segment.Count; i++)
+        for (var i = 0; i < batch.Count; i++)
             Append(encoded, status, []);
-        return SegmentResults.TryRead(segment.Client, segment.FirstSequence, segment.Count, encoded.WrittenMemory, ExecutionOf(segment, new Height(9), commands))!;
+        return BatchResults.TryRead(batch.Client, batch.FirstSequence, batch.Count, encoded.WrittenMemory, ExecutionOf(batch, new Height(9), commands))!;
     }
 
     /// <summary>The result of one command.</summary>
-    public static SegmentResults Of(ClientId client, long sequence, CommandStatus status, params byte[] result)
+    public static BatchResults Of(ClientId client, long sequence, CommandStatus status, params byte[] result)
     {
         var encoded = new ArrayBufferWriter<byte>();
         Append(encoded, status, result);
-        return SegmentResults.TryRead(client, sequence, 1, encoded.WrittenMemory)!;
+        return BatchResults.TryRead(client, sequence, 1, encoded.WrittenMemory)!;
     }
 
-    private static Execution? ExecutionOf(CommandSegment segment, Height height, Digest? commands) =>
-        segment.IsSigned ? new Execution(height, commands ?? segment.BodyDigest) : null;
+    private static Execution? ExecutionOf(CommandBatch batch, Height height, Digest? commands) =>
+        batch.IsSigned ? new Execution(height, commands ?? batch.BodyDigest) : null;
 
     private static void Append(ArrayBufferWriter<byte> encoded, CommandStatus status, ReadOnlySpan<byte> result)
     {

@@ -1,4 +1,4 @@
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Crypto;
 using static HotStuff.Cluster.Tests.DraftingChain;
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Net;
 using Google.Protobuf;
 using HotStuff.ClientProtocol;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Tests;
@@ -13,7 +13,7 @@ public sealed class ChangePusherTests : ActorTests
     private const int CreditInPages = 4;
 
     private static readonly byte[] Topic = ChangesQuery.TopicOf([]);
-    private static readonly byte[] Key = new byte[SegmentProof.KeySize];
+    private static readonly byte[] Key = new byte[BatchProof.KeySize];
     private static readonly Signature AnySignature = new(new byte[64]);
 
     private readonly ManualTime _time = new();
@@ -113,7 +113,7 @@ public sealed class ChangePusherTests : ActorTests
         return RightsCommand.UseGrant(default, IdOf(client), grant, _ => AnySignature);
     }
 
-    private static ClientId IdOf(ulong client) => Counting.Segment(client, 1).Client;
+    private static ClientId IdOf(ulong client) => Counting.Batch(client, 1).Client;
 
     private void Start(IStateMachine machine, ClientAuthorities? authorities = null)
     {
@@ -128,7 +128,7 @@ public sealed class ChangePusherTests : ActorTests
         var height = _state.Height.Next;
         _state.Execute(TestValidators.Four.CreateBlock(
             height.Number, height.Number, Block.GenesisCertificate(default),
-            [TestValidators.Segment(client, _state.HighestExecuted(IdOf(client)) + 1, [command])], _time.GetUtcNow()));
+            [TestValidators.Batch(client, _state.HighestExecuted(IdOf(client)) + 1, [command])], _time.GetUtcNow()));
         _pusher.OnExecuted();
     }
 

@@ -15,7 +15,7 @@ public sealed class ExecutorActorTests : ActorTests
     private ProtocolLimits _limits = TestValidators.Limits;
     private bool _hasPeers;
     private bool _storeKeepsBlocks;
-    private readonly IReadOnlyList<Block> _blocks = TestValidators.Four.Blocks(6, height => [Counting.Segment(7, height)]);
+    private readonly IReadOnlyList<Block> _blocks = TestValidators.Four.Blocks(6, height => [Counting.Batch(7, height)]);
 
     public ExecutorActorTests() => _snapshots = CreateTestProbe();
 
@@ -25,7 +25,7 @@ public sealed class ExecutorActorTests : ActorTests
         _limits = TestValidators.Limits with { SnapshotBlocks = 16 };
         // Ranks come from the blocks' digests. The first snapshot must not have the highest.
         var blocks = Enumerable.Range(1, 100)
-            .Select(client => TestValidators.Four.Blocks(16 * 40, height => [Counting.Segment((ulong)client, height)]))
+            .Select(client => TestValidators.Four.Blocks(16 * 40, height => [Counting.Batch((ulong)client, height)]))
             .First(chain => SnapshotRank.Of(chain[15].Id) == 0);
         var actor = Start();
         var (ended, leftOut) = (0, 0);
@@ -61,7 +61,7 @@ public sealed class ExecutorActorTests : ActorTests
     public void A_lagging_executor_executes_every_block_once_and_reads_them_again_only_from_a_store_that_keeps_them(bool keepsBlocks)
     {
         _storeKeepsBlocks = keepsBlocks;
-        var blocks = TestValidators.Four.Blocks(200, height => [Counting.Segment(7, height)]);
+        var blocks = TestValidators.Four.Blocks(200, height => [Counting.Batch(7, height)]);
         var actor = Start();
         _store.Commit(blocks);
         if (!keepsBlocks)
@@ -150,7 +150,7 @@ public sealed class ExecutorActorTests : ActorTests
         actor.Tell(new ExecutorActor.SyncReady(sync));
         sync.ExpectMsg<SyncActor.FetchState>();
 
-        var lost = TestValidators.Four.Blocks(4, height => [Counting.Segment(8, height)]);
+        var lost = TestValidators.Four.Blocks(4, height => [Counting.Batch(8, height)]);
         var snapshot = SnapshotAfter(lost);
         _store.Snapshots.Write(snapshot.Manifest, new ReadOnlySequence<byte>(snapshot.Contents));
         actor.Tell(new ReplicaEvent.CheckpointFetched(MessageVerifier.VerifyChain(lost[^1].Id, [lost[^1]])!.Value[0]));
@@ -206,10 +206,10 @@ public sealed class ExecutorActorTests : ActorTests
         actor.Tell(new Effect.Commit([_blocks[0], _blocks[1]]));
         ExpectMsg<ExecutorActor.Executed>();
 
-        actor.Tell(new ExecutorActor.LookUpResults(_blocks[1].Segments[0]), TestActor);
+        actor.Tell(new ExecutorActor.LookUpResults(_blocks[1].Batches[0]), TestActor);
         Assert.Equal([2], Sums(ExpectMsg<ExecutorActor.Executed>()));
 
-        var fresh = Counting.Segment(7, 2, 2);
+        var fresh = Counting.Batch(7, 2, 2);
         actor.Tell(new ExecutorActor.LookUpResults(fresh), TestActor);
         Assert.Equal(fresh.Key, ExpectMsg<ExecutorActor.NotExecuted>().Batch);
     }
@@ -220,8 +220,8 @@ public sealed class ExecutorActorTests : ActorTests
         var scheduler = new QueryScheduler(
             new ReplicatedState(new KeyValueStore(), TestValidators.Limits), Sys.Log, new NodeCounters(), new ResultBacklog(), () => { });
         for (var i = 0; i < 100; i++)
-            scheduler.LookUp(Counting.Segment(7, 1), TestActor);
-        scheduler.LookUp(Counting.Segment(8, 1), TestActor);
+            scheduler.LookUp(Counting.Batch(7, 1), TestActor);
+        scheduler.LookUp(Counting.Batch(8, 1), TestActor);
 
         scheduler.AnswerNext();
         scheduler.AnswerNext();

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Net;
 using Akka.Actor;
 using Google.Protobuf;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Storage;
 
@@ -18,7 +18,7 @@ public sealed class ExecutorQueryTests : ActorTests
 
     private readonly ManualTime _time = new();
     private readonly NodeCounters _counters = new();
-    private readonly IReadOnlyList<Block> _blocks = TestValidators.Four.Blocks(6, height => [Counting.Segment(7, height)]);
+    private readonly IReadOnlyList<Block> _blocks = TestValidators.Four.Blocks(6, height => [Counting.Batch(7, height)]);
 
     [Theory]
     [InlineData(false, false)]
@@ -184,7 +184,7 @@ public sealed class ExecutorQueryTests : ActorTests
     {
         var reads = Enumerable.Repeat(KeyValueCommand.Get("a"u8), 100).ToArray();
         return TestValidators.Four.Blocks(
-            6, height => [TestValidators.Segment((ulong)height, 1, height == 1 ? [KeyValueCommand.Put("a"u8, new byte[60_000])] : reads)]);
+            6, height => [TestValidators.Batch((ulong)height, 1, height == 1 ? [KeyValueCommand.Put("a"u8, new byte[60_000])] : reads)]);
     }
 
     private IActorRef Start(Fragile? machine = null) =>

@@ -93,7 +93,7 @@ public sealed class StoredChecksumsTests : IDisposable
 
     private static Block BlockAt(long height, long view) => Block.Create(
         Chain, Epoch.Genesis, new View(view), new Height(height), time: null, new ReplicaId(0), Block.GenesisCertificate(Chain),
-        [Counting.Segment(7, 1, 1)], []);
+        [Counting.Batch(7, 1, 1)], []);
 
     private Block CommitAt(long height)
     {
@@ -102,7 +102,7 @@ public sealed class StoredChecksumsTests : IDisposable
             var last = _store.FindCommitted(_store.CommittedHeight)!;
             var justify = new QuorumCertificate(new VoteStatement(last.Epoch, last.View, last.Id, Phase.Generic), Signature.None);
             _store.Commit([Block.Create(
-                Chain, last.Epoch, last.View.Next, last.Height.Next, time: null, new ReplicaId(0), justify, [Counting.Segment(7, 1, 1)], [])]);
+                Chain, last.Epoch, last.View.Next, last.Height.Next, time: null, new ReplicaId(0), justify, [Counting.Batch(7, 1, 1)], [])]);
         }
 
         return _store.FindCommitted(new Height(height))!;

@@ -1,4 +1,4 @@
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;
@@ -12,5 +12,5 @@ public sealed class BatchLimitTests
     [InlineData(true, 7, 128)]
     [InlineData(false, 4, 128)]
     public void Only_small_committees_of_new_chains_take_batches_above_128_KiB(bool isNew, int replicas, int kibibytes) =>
-        Assert.Equal(kibibytes * 1024, ClientListenerOptions.SegmentBytesOf(ChainOptions.Default.Limits with { BatchDigests = isNew }, replicas));
+        Assert.Equal(kibibytes * 1024, ClientListenerOptions.BatchBytesOf(ChainOptions.Default.Limits with { BatchDigests = isNew }, replicas));
 }

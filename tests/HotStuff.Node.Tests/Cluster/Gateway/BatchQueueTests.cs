@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -12,7 +12,7 @@ public sealed class BatchQueueTests
     private static readonly Payer Honest = new("honest");
 
     private readonly ManualTime _time = new();
-    private readonly List<(CommandSegment Batch, bool IsRetry)> _ordered = [];
+    private readonly List<(CommandBatch Batch, bool IsRetry)> _ordered = [];
     private readonly Accounts _accounts;
     private readonly BatchQueue _queue;
     private ulong _sessions;
@@ -21,7 +21,7 @@ public sealed class BatchQueueTests
     public BatchQueueTests()
     {
         _accounts = new Accounts(_time);
-        _queue = new BatchQueue(_accounts, _time, arrived => _ordered.AddRange(arrived.Segments.Select(one => (one, arrived.IsRetry))))
+        _queue = new BatchQueue(_accounts, _time, arrived => _ordered.AddRange(arrived.Batches.Select(one => (one, arrived.IsRetry))))
         {
             Limits = ChainOptions.Default.Limits with { MaxBlockCommands = 8 },
         };
@@ -31,10 +31,10 @@ public sealed class BatchQueueTests
     public void Many_sessions_of_one_member_leave_room_for_another_member()
     {
         var room = new PendingLimit(maxCommands: 100, maxBytes: long.MaxValue / 4);
-        while (room.TryTake(Hostile, SegmentOf(Session(Hostile))))
+        while (room.TryTake(Hostile, BatchOf(Session(Hostile))))
             Assert.InRange(_sessions, 1ul, 200ul);
 
-        Assert.All(Enumerable.Range(0, 50), _ => Assert.True(room.TryTake(Honest, SegmentOf(Session(Honest)))));
+        Assert.All(Enumerable.Range(0, 50), _ => Assert.True(room.TryTake(Honest, BatchOf(Session(Honest)))));
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class BatchQueueTests
         var expensive = Submit(Session(Honest, milliseconds: 200), batches: 20);
         var cheap = Submit(Session(Honest, milliseconds: 50), batches: 20);
         for (var i = 0; _ordered.Count < 20; i++)
-            End(expensive.Concat(cheap).Where(batch => batch.Segment == _ordered[i].Batch));
+            End(expensive.Concat(cheap).Where(batch => batch.Batch == _ordered[i].Batch));
 
         Assert.InRange(cheap.Count(batch => batch.AdmittedAt is not null), 14, 17);
     }
@@ -134,7 +134,7 @@ public sealed class BatchQueueTests
 
         End(first);
 
-        Assert.Equal((retry.Segment, false), Assert.Single(_ordered));
+        Assert.Equal((retry.Batch, false), Assert.Single(_ordered));
     }
 
     [Fact]
@@ -164,18 +164,18 @@ public sealed class BatchQueueTests
         var abandoned = Enumerable.Range(0, 10_000).Select(_ => SubmitAndAbandon(expensive)).ToList();
 
         GC.Collect();
-        Assert.DoesNotContain(abandoned, one => one.Segment.IsAlive);
+        Assert.DoesNotContain(abandoned, one => one.Batch.IsAlive);
         Assert.InRange(abandoned.Count(one => one.Entry.IsAlive), 0, 1100);
         kept.ForEach(batch => End([batch]));
-        Assert.Equal(kept.Select(batch => batch.Segment), _ordered.Select(one => one.Batch));
+        Assert.Equal(kept.Select(batch => batch.Batch), _ordered.Select(one => one.Batch));
     }
 
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private (WeakReference Segment, WeakReference Entry) SubmitAndAbandon(GatewayClient session)
+    private (WeakReference Batch, WeakReference Entry) SubmitAndAbandon(GatewayClient session)
     {
         var batch = Submit(session).Single();
         BatchQueue.Remove(batch);
-        return (new WeakReference(batch.Segment), new WeakReference(batch.Place!.Value.Entry));
+        return (new WeakReference(batch.Batch), new WeakReference(batch.Place!.Value.Entry));
     }
 
     private GatewayClient Session(Payer member, double milliseconds = 0)
@@ -186,12 +186,12 @@ public sealed class BatchQueueTests
         return session;
     }
 
-    private CommandSegment SegmentOf(GatewayClient session) => CommandSegment.Create(session.Id, ++_sequence, [new byte[1]]);
+    private CommandBatch BatchOf(GatewayClient session) => CommandBatch.Create(session.Id, ++_sequence, [new byte[1]]);
 
     private List<GatewayBatch> Submit(GatewayClient session, int batches = 1, bool isRetry = false)
     {
         var all = Enumerable.Range(0, batches)
-            .Select(_ => new GatewayBatch(SegmentOf(session), session, default, _time.GetTimestamp()) { IsRetry = isRetry }).ToList();
+            .Select(_ => new GatewayBatch(BatchOf(session), session, default, _time.GetTimestamp()) { IsRetry = isRetry }).ToList();
         all.ForEach(_queue.Add);
         return all;
     }

@@ -1,5 +1,5 @@
 using System.Net;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 
 namespace HotStuff.Cluster.Tests;
 

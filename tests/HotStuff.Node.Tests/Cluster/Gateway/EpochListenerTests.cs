@@ -3,7 +3,7 @@ using Google.Protobuf;
 using HotStuff.Client.Sessions;
 using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -53,7 +53,7 @@ public sealed class EpochListenerTests
         {
             ([], "not a valid proposal"),
             (new byte[100], "not a valid proposal"),
-            (CommandSegment.Create(new ClientId(1), 1, [new byte[1]]).Encoded.ToArray(), "not a valid proposal"),
+            (CommandBatch.Create(new ClientId(1), 1, [new byte[1]]).Encoded.ToArray(), "not a valid proposal"),
             ([.. change.Encoded.Span, 0], "not a valid proposal"),
             (EpochChange.Create(new Epoch(7), new byte[1000]).Encoded.ToArray(), "epoch 1 comes next"),
             (garbage.Encoded.ToArray(), "breaks a rule"),

@@ -1,4 +1,4 @@
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 
 namespace HotStuff.Cluster.Tests;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Tests;

@@ -23,7 +23,7 @@ public sealed class FreeTickTests
         long UsedAfter(int milliseconds, byte[] command)
         {
             (now, var height) = (now.AddMilliseconds(milliseconds), state.Height.Next);
-            var batch = CommandSegment.Create(default, session, height.Number, new Height(100), [command]);
+            var batch = CommandBatch.Create(default, session, height.Number, new Height(100), [command]);
             state.Execute(Block.Create(default, Epoch.Genesis, new View(height.Number), height, now, default, Block.GenesisCertificate(default), [batch], [], true));
             return state.HistoryLedger!.UsedBy($"{key}", now);
         }

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.TestKit;
 using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Consensus.Tests;
 using HotStuff.Crypto;
@@ -49,11 +49,11 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     public async Task Results_go_to_each_client_in_one_reply_with_one_valid_signature()
     {
         var (a, b) = (await ConnectAsync(1), await ConnectAsync(2));
-        await a.SendAsync(Segment(1, 1));
-        await b.SendAsync(Segment(2, 1));
-        await a.SendAsync(Segment(1, 2));
-        Assert.Equal([1, 1, 2], new[] { Ordered(), Ordered(), Ordered() }.Select(segment => segment.FirstSequence).Order());
-        Execute(Segment(1, 1), Segment(2, 1), Segment(1, 2));
+        await a.SendAsync(Batch(1, 1));
+        await b.SendAsync(Batch(2, 1));
+        await a.SendAsync(Batch(1, 2));
+        Assert.Equal([1, 1, 2], new[] { Ordered(), Ordered(), Ordered() }.Select(batch => batch.FirstSequence).Order());
+        Execute(Batch(1, 1), Batch(2, 1), Batch(1, 2));
         Assert.Equal([1, 2], await RepliesAsync(a));
         Assert.Equal([1], await RepliesAsync(b));
     }
@@ -62,7 +62,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     public async Task Results_go_to_a_client_whose_commands_came_in_through_another_replica()
     {
         var client = await ConnectAsync(1);
-        Execute(Segment(9, 1), Segment(1, 5));
+        Execute(Batch(9, 1), Batch(1, 5));
         Assert.Equal([5], await RepliesAsync(client));
     }
 
@@ -70,16 +70,16 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     public async Task Commands_are_refused_as_overload_when_too_many_wait_and_taken_again_after_execution()
     {
         var client = await ConnectAsync(1);
-        await client.SendAsync(Segment(1, 1, count: 2));
+        await client.SendAsync(Batch(1, 1, count: 2));
         Ordered();
-        await client.SendAsync(Segment(1, 3, count: 2));
+        await client.SendAsync(Batch(1, 3, count: 2));
         var refused = await client.ReceiveAsync(FrameType.Rejected, Rejected.Parser);
         Assert.Equal((3ul, 2u, Rejected.Types.Reason.Overloaded), (refused.FirstSequence, refused.Count, refused.Reason));
         Assert.True(refused.RetryAfterMs > 0);
 
-        Execute(Segment(1, 1, count: 2));
+        Execute(Batch(1, 1, count: 2));
         await RepliesAsync(client);
-        await client.SendAsync(Segment(1, 3, count: 2));
+        await client.SendAsync(Batch(1, 3, count: 2));
         Assert.Equal(3, Ordered().FirstSequence);
     }
 
@@ -87,9 +87,9 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     public async Task Commands_are_refused_as_overload_when_too_many_bytes_wait()
     {
         var client = await ConnectAsync(1);
-        await client.SendAsync(TestValidators.Segment(1, 1, new byte[300]));
+        await client.SendAsync(TestValidators.Batch(1, 1, new byte[300]));
         Ordered();
-        await client.SendAsync(TestValidators.Segment(1, 2, new byte[300]));
+        await client.SendAsync(TestValidators.Batch(1, 2, new byte[300]));
         Assert.Equal(2ul, (await client.ReceiveAsync(FrameType.Rejected, Rejected.Parser)).FirstSequence);
     }
 
@@ -97,14 +97,14 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     public async Task A_client_that_takes_all_the_room_leaves_others_their_share()
     {
         var (greedy, modest) = (await ConnectAsync(1), await ConnectAsync(2));
-        await greedy.SendAsync(Segment(1, 1, count: 3));
+        await greedy.SendAsync(Batch(1, 1, count: 3));
         Ordered();
-        await greedy.SendAsync(Segment(1, 4));
+        await greedy.SendAsync(Batch(1, 4));
         Assert.Equal(4ul, (await greedy.ReceiveAsync(FrameType.Rejected, Rejected.Parser)).FirstSequence);
 
-        await modest.SendAsync(Segment(2, 1));
+        await modest.SendAsync(Batch(2, 1));
         Assert.Equal(TestValidators.IdOf(2), Ordered().Client);
-        await modest.SendAsync(Segment(2, 2));
+        await modest.SendAsync(Batch(2, 2));
         Assert.Equal(2ul, (await modest.ReceiveAsync(FrameType.Rejected, Rejected.Parser)).FirstSequence);
     }
 
@@ -112,18 +112,18 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     public async Task Expensive_commands_are_ordered_when_those_before_them_are_executed()
     {
         var client = await ConnectAsync(1);
-        await client.SendAsync(Segment(1, 1));
+        await client.SendAsync(Batch(1, 1));
         _gateway.Tell(new ExecutorActor.Executed([ResultOf(Ordered())]) { Bills = [new Bill(0, Execution: 1)] });
         await RepliesAsync(client);
 
-        await client.SendAsync(Segment(1, 2));
+        await client.SendAsync(Batch(1, 2));
         Assert.Equal(2, Ordered().FirstSequence);
-        await client.SendAsync(Segment(1, 3));
+        await client.SendAsync(Batch(1, 3));
         await client.SendAsync(FrameType.QueryRequest, new QueryRequest());
         _executor.ExpectMsg<ExecutorActor.Ask>();
         _consensus.ExpectNoMsg(TimeSpan.Zero);
 
-        Execute(Segment(1, 2));
+        Execute(Batch(1, 2));
         Assert.Equal(3, Ordered().FirstSequence);
     }
 
@@ -131,16 +131,16 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     public async Task Submitted_commands_of_a_client_that_leaves_keep_their_room_until_they_are_executed()
     {
         var left = await ConnectAsync(1);
-        await left.SendAsync(Segment(1, 1, count: 3));
+        await left.SendAsync(Batch(1, 1, count: 3));
         Ordered();
         left.Dispose();
         AwaitAssert(() => Assert.Equal(0, _listener.Connections));
         var client = await ConnectAsync(2);
-        await client.SendAsync(Segment(2, 1, count: 3));
+        await client.SendAsync(Batch(2, 1, count: 3));
         await client.ReceiveAsync(FrameType.Rejected, Rejected.Parser);
 
-        Execute(Segment(1, 1, count: 3));
-        await client.SendAsync(Segment(2, 1, count: 3));
+        Execute(Batch(1, 1, count: 3));
+        await client.SendAsync(Batch(2, 1, count: 3));
         Assert.Equal(TestValidators.IdOf(2), Ordered().Client);
     }
 
@@ -148,15 +148,15 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     public async Task A_batch_that_is_never_executed_frees_its_room_in_time_however_often_it_is_repeated()
     {
         var client = await ConnectAsync(1);
-        await client.SendAsync(Segment(1, 1, count: 3));
+        await client.SendAsync(Batch(1, 1, count: 3));
         Ordered();
         _time.Advance(TimeSpan.FromSeconds(29));
-        await client.SendAsync(Segment(1, 1, count: 3));
+        await client.SendAsync(Batch(1, 1, count: 3));
         _executor.ExpectMsg<ExecutorActor.LookUpResults>();
 
         _time.Advance(TimeSpan.FromSeconds(1));
 
-        await client.SendAsync(Segment(1, 4, count: 3));
+        await client.SendAsync(Batch(1, 4, count: 3));
         Assert.Equal(4, Ordered().FirstSequence);
     }
 
@@ -176,7 +176,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         async Task SubmitAsync(long sequence, long validUntil)
         {
             ReadOnlyMemory<byte> command = new byte[1];
-            await client.SendAsync(CommandSegment.Create(Genesis.ChainId, client.Signer!, sequence, new Height(validUntil), [command, command, command]));
+            await client.SendAsync(CommandBatch.Create(Genesis.ChainId, client.Signer!, sequence, new Height(validUntil), [command, command, command]));
             Assert.Equal(sequence, Ordered().FirstSequence);
         }
     }
@@ -184,14 +184,14 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     [Fact]
     public async Task A_batch_that_was_committed_without_running_holds_no_room_when_it_comes_again()
     {
-        var refused = Segment(1, 100_000, count: 3);
+        var refused = Batch(1, 100_000, count: 3);
         _gateway.Tell(new ExecutorActor.Executed([ResultOf(refused)]) { Bills = [default] });
         var client = await ConnectAsync(1);
         await client.SendAsync(refused);
         AnswerNotExecuted();
         Ordered(isRetry: true);
 
-        await client.SendAsync(Segment(1, 1, count: 3));
+        await client.SendAsync(Batch(1, 1, count: 3));
         Assert.Equal(1, Ordered().FirstSequence);
     }
 
@@ -199,16 +199,16 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     public async Task A_retry_is_answered_from_the_client_table_or_else_passed_on_as_a_retry()
     {
         var client = await ConnectAsync(1);
-        await RetryAsync(client, Segment(1, 1));
-        _executor.Reply(new ExecutorActor.Executed([ResultOf(_executor.ExpectMsg<ExecutorActor.LookUpResults>().Segment)]));
+        await RetryAsync(client, Batch(1, 1));
+        _executor.Reply(new ExecutorActor.Executed([ResultOf(_executor.ExpectMsg<ExecutorActor.LookUpResults>().Batch)]));
         Assert.Equal([1], await RepliesAsync(client));
 
-        await RetryAsync(client, Segment(1, 2));
+        await RetryAsync(client, Batch(1, 2));
         AnswerNotExecuted();
         Assert.Equal(2, Ordered(isRetry: true).FirstSequence);
 
         // The client has lost the first gateway, and makes this one responsible.
-        await client.SendAsync(Segment(1, 2));
+        await client.SendAsync(Batch(1, 2));
         Assert.Equal(2, Ordered().FirstSequence);
     }
 
@@ -216,14 +216,14 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     public async Task A_client_that_reconnects_before_its_first_connection_is_gone_gets_its_results_on_the_new_one()
     {
         var first = await ConnectAsync(1);
-        await first.SendAsync(Segment(1, 1, count: 3));
+        await first.SendAsync(Batch(1, 1, count: 3));
         Ordered();
         var second = await ConnectAsync(1, isNew: false);
         first.Dispose();
         AwaitAssert(() => Assert.Equal(1, _listener.Connections));
-        Execute(Segment(1, 1, count: 3));
+        Execute(Batch(1, 1, count: 3));
         Assert.Equal([1], await RepliesAsync(second));
-        await second.SendAsync(Segment(1, 4, count: 3));
+        await second.SendAsync(Batch(1, 4, count: 3));
         Assert.Equal(4, Ordered().FirstSequence);
     }
 
@@ -232,7 +232,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     {
         for (var i = 0; i < 9; i++)
             await ConnectAsync(1, isNew: i == 0);
-        Execute(Segment(1, 1));
+        Execute(Batch(1, 1));
         Assert.Equal([1], await RepliesAsync(_clients[^1]));
         Assert.Equal([1], await RepliesAsync(_clients[1]));
     }
@@ -244,9 +244,9 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         var owner = await ConnectAsync(1);
         for (var i = 0; i < 10; i++)
             await ConnectAsync(1, isNew: false);
-        await owner.SendAsync(owner.Segment(1, [1]));
+        await owner.SendAsync(owner.Batch(1, [1]));
         Ordered();
-        Execute(owner.Segment(1, [1]), owner.Segment(5, [1]));
+        Execute(owner.Batch(1, [1]), owner.Batch(5, [1]));
         Assert.Equal([1, 5], await RepliesAsync(owner));
     }
 
@@ -256,9 +256,9 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         await UseUnsignedChainAsync();
         for (var i = 0; i < 9; i++)
             await ConnectAsync(1, isNew: i == 0);
-        await _clients[^1].SendAsync(_clients[0].Segment(1, [1]));
+        await _clients[^1].SendAsync(_clients[0].Batch(1, [1]));
         Ordered();
-        Execute(_clients[0].Segment(1, [1]));
+        Execute(_clients[0].Batch(1, [1]));
         Assert.Equal([1], await RepliesAsync(_clients[^1]));
         Assert.Equal([1], await RepliesAsync(_clients[0]));
     }
@@ -267,11 +267,11 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     public async Task Commands_that_consensus_refused_are_told_to_their_client_and_make_room()
     {
         var client = await ConnectAsync(1);
-        await client.SendAsync(Segment(1, 1, count: 3));
-        _gateway.Tell(new Effect.RefuseCommands([Ordered(), Segment(9, 1)]));
+        await client.SendAsync(Batch(1, 1, count: 3));
+        _gateway.Tell(new Effect.RefuseCommands([Ordered(), Batch(9, 1)]));
         var refused = await client.ReceiveAsync(FrameType.Rejected, Rejected.Parser);
         Assert.Equal((1ul, 3u, Rejected.Types.Reason.Overloaded), (refused.FirstSequence, refused.Count, refused.Reason));
-        await client.SendAsync(Segment(1, 1, count: 3));
+        await client.SendAsync(Batch(1, 1, count: 3));
         Assert.Equal(1, Ordered().FirstSequence);
     }
 
@@ -279,15 +279,15 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     public async Task Commands_that_ran_before_the_client_connected_are_looked_up_and_not_ordered()
     {
         var client = await ConnectAsync(1, highest: 10);
-        await client.SendAsync(Segment(1, 9));
+        await client.SendAsync(Batch(1, 9));
         var lookup = _executor.ExpectMsg<ExecutorActor.LookUpResults>();
-        _executor.Reply(new ExecutorActor.Executed([ResultOf(lookup.Segment)]));
+        _executor.Reply(new ExecutorActor.Executed([ResultOf(lookup.Batch)]));
         Assert.Equal([9], await RepliesAsync(client));
         _consensus.ExpectNoMsg(TimeSpan.Zero);
 
-        await client.SendAsync(Segment(1, 10));
-        _executor.ExpectMsg<ExecutorActor.LookUpResults>(message => Assert.Equal(10, message.Segment.FirstSequence));
-        await client.SendAsync(Segment(1, 11));
+        await client.SendAsync(Batch(1, 10));
+        _executor.ExpectMsg<ExecutorActor.LookUpResults>(message => Assert.Equal(10, message.Batch.FirstSequence));
+        await client.SendAsync(Batch(1, 11));
         Assert.Equal(11, Ordered().FirstSequence);
     }
 
@@ -297,7 +297,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         var client = await RawClient.OpenAsync(_listener, new ReplicaId(0), Genesis.ChainId, TestValidators.Session(1));
         _clients.Add(client);
         _executor.ExpectMsg<ExecutorActor.HighestOf>();
-        await client.SendAsync(Segment(1, 7));
+        await client.SendAsync(Batch(1, 7));
         AnswerNotExecuted();
         Assert.Equal(7, Ordered().FirstSequence);
     }
@@ -309,7 +309,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         using var client = await RawClient.GreetAsync(_listener, Genesis.ChainId, id: 1);
         _executor.ExpectMsg<ExecutorActor.HighestOf>();
 
-        await client.SendAsync(client.Segment(7, [1]));
+        await client.SendAsync(client.Batch(7, [1]));
         AnswerNotExecuted();
 
         Assert.Equal(7, Ordered().FirstSequence);
@@ -319,22 +319,22 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     public async Task Copies_of_a_pending_batch_are_ordered_again_but_only_twice_a_second_and_only_if_their_size_matches()
     {
         var client = await ConnectAsync(1);
-        await client.SendAsync(Segment(1, 1, count: 3));
+        await client.SendAsync(Batch(1, 1, count: 3));
         Ordered();
         _time.Advance(TimeSpan.FromMilliseconds(500));
-        await client.SendAsync(TestValidators.Segment(1, 1, new byte[1], new byte[1], new byte[100]));
+        await client.SendAsync(TestValidators.Batch(1, 1, new byte[1], new byte[1], new byte[100]));
         for (var copy = 0; copy < 10; copy++)
-            await client.SendAsync(Segment(1, 1, count: 3));
+            await client.SendAsync(Batch(1, 1, count: 3));
         await client.SendAsync(FrameType.QueryRequest, new QueryRequest());
 
         // A full mailbox may have dropped the first copy.
         AnswerNotExecuted();
-        Assert.Equal(Segment(1, 1, count: 3).Encoded.Length, Ordered().Encoded.Length);
+        Assert.Equal(Batch(1, 1, count: 3).Encoded.Length, Ordered().Encoded.Length);
         _executor.ExpectMsg<ExecutorActor.Ask>();
         _consensus.ExpectNoMsg(TimeSpan.Zero);
-        Execute(Segment(1, 1, count: 3));
+        Execute(Batch(1, 1, count: 3));
         Assert.Equal([1], await RepliesAsync(client));
-        await client.SendAsync(Segment(1, 4, count: 3));
+        await client.SendAsync(Batch(1, 4, count: 3));
         Assert.Equal(4, Ordered().FirstSequence);
     }
 
@@ -372,7 +372,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
             scheduler.Ask(_executor.ExpectMsg<ExecutorActor.Ask>() with { AtLeast = new Height(1) }, _gateway);
         }
 
-        await client.SendAsync(Segment(1, 1));
+        await client.SendAsync(Batch(1, 1));
         Execute(Ordered());
         await RepliesAsync(client);
 
@@ -398,7 +398,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         var client = await ConnectAsync(1, highest: 3);
         await client.SendAsync(FrameType.QueryRequest, new QueryRequest());
         var connection = (ClientConnection)_executor.ExpectMsg<ExecutorActor.Ask>().Asker;
-        var batch = CommandSegment.Create(
+        var batch = CommandBatch.Create(
             Genesis.ChainId, TestValidators.Session(1), 1, ReceiptMark.ValidUntil(20_000, isMarked), [default, default, default]);
 
         var repeats = 0;
@@ -425,15 +425,15 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         Assert.Equal((4ul, 12ul, "described"), (reply.Id, reply.ExecutedHeight, reply.Version));
     }
 
-    private static CommandSegment Segment(ulong client, long first, int count = 1) =>
-        TestValidators.Segment(client, first, [.. Enumerable.Repeat(new byte[] { 1 }, count)]);
+    private static CommandBatch Batch(ulong client, long first, int count = 1) =>
+        TestValidators.Batch(client, first, [.. Enumerable.Repeat(new byte[] { 1 }, count)]);
 
-    private static SegmentResults ResultOf(CommandSegment segment) =>
-        SegmentResults.TryRead(
-            segment.Client, segment.FirstSequence, segment.Count, new byte[2 * segment.Count], new Execution(new Height(1), segment.BodyDigest))!;
+    private static BatchResults ResultOf(CommandBatch batch) =>
+        BatchResults.TryRead(
+            batch.Client, batch.FirstSequence, batch.Count, new byte[2 * batch.Count], new Execution(new Height(1), batch.BodyDigest))!;
 
-    private static Task RetryAsync(RawClient client, CommandSegment segment) =>
-        client.SendAsync(FrameType.Submit, new Submit { Segment = Google.Protobuf.ByteString.CopyFrom(segment.Encoded.Span), Retry = true });
+    private static Task RetryAsync(RawClient client, CommandBatch batch) =>
+        client.SendAsync(FrameType.Submit, new Submit { Batch = Google.Protobuf.ByteString.CopyFrom(batch.Encoded.Span), Retry = true });
 
     private IActorRef Start(ProtocolLimits limits, long maxPendingBytes)
     {
@@ -489,27 +489,27 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     }
 
     private void AnswerNotExecuted() =>
-        _executor.Reply(new ExecutorActor.NotExecuted(_executor.ExpectMsg<ExecutorActor.LookUpResults>().Segment.Key));
+        _executor.Reply(new ExecutorActor.NotExecuted(_executor.ExpectMsg<ExecutorActor.LookUpResults>().Batch.Key));
 
-    private CommandSegment Ordered(bool isRetry = false)
+    private CommandBatch Ordered(bool isRetry = false)
     {
         var arrived = _consensus.ExpectMsg<ClientEvent>().Event;
         Assert.Equal(isRetry, arrived.IsRetry);
-        Assert.False(arrived.PassedOn);
-        return arrived.Segments.Single();
+        Assert.False(arrived.IsForwarded);
+        return arrived.Batches.Single();
     }
 
-    private void Execute(params CommandSegment[] segments) => _gateway.Tell(new ExecutorActor.Executed([.. segments.Select(ResultOf)]));
+    private void Execute(params CommandBatch[] batches) => _gateway.Tell(new ExecutorActor.Executed([.. batches.Select(ResultOf)]));
 
-    /// <summary>The first sequence numbers of the segments in the next reply, whose signature must be the replica's.</summary>
+    /// <summary>The first sequence numbers of the batches in the next reply, whose signature must be the replica's.</summary>
     private async Task<IReadOnlyList<long>> RepliesAsync(RawClient client)
     {
         var replies = await client.ReceiveAsync(FrameType.Replies, Replies.Parser);
-        var results = replies.Segments
-            .Select(segment => _isSigned ? WireValues.SignedResults(client.ClientId, segment)! : WireValues.Results(client.ClientId, segment)!).ToList();
+        var results = replies.Batches
+            .Select(batch => _isSigned ? WireValues.SignedResults(client.ClientId, batch)! : WireValues.Results(client.ClientId, batch)!).ToList();
         var statement = _isSigned
-            ? SignedBytes.Reply(Genesis.ChainId, Epoch.Genesis, new ReplicaId(0), client.ClientId, SegmentResults.ReceiptsOf(results))
-            : SignedBytes.Reply(Genesis.ChainId, new ReplicaId(0), client.ClientId, SegmentResults.DigestOf(results));
+            ? SignedBytes.Reply(Genesis.ChainId, Epoch.Genesis, new ReplicaId(0), client.ClientId, BatchResults.ReceiptsOf(results))
+            : SignedBytes.Reply(Genesis.ChainId, new ReplicaId(0), client.ClientId, BatchResults.DigestOf(results));
         Assert.True(new IdentityKeys(Genesis).Verify(new ReplicaId(0), statement, new HotStuff.Consensus.Signature(replies.Signature.Memory)));
         return [.. results.Select(result => result.FirstSequence)];
     }

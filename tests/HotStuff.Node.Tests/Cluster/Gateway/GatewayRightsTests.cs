@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.TestKit;
 using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -104,7 +104,7 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
         _time.Advance(TimeSpan.FromSeconds(1));
         await _client.SendAsync(Batch(3));
 
-        Assert.Equal(3, _executor.ExpectMsg<ExecutorActor.LookUpResults>().Segment.FirstSequence);
+        Assert.Equal(3, _executor.ExpectMsg<ExecutorActor.LookUpResults>().Batch.FirstSequence);
     }
 
     [Fact]
@@ -134,7 +134,7 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
         for (var sequence = 1; sequence <= Accounts.MaxBacklog; sequence++)
         {
             await _client.SendAsync(Batch(sequence, bytes: 1));
-            var batch = _executor.ExpectMsg<ExecutorActor.LookUpResults>().Segment;
+            var batch = _executor.ExpectMsg<ExecutorActor.LookUpResults>().Batch;
             _gateway.Tell(new ExecutorActor.NotExecuted(batch.Key, new(RightsOutcome.Allowed, batch.BodyDigest) { Grant = grant }));
         }
 
@@ -145,7 +145,7 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
         _time.Advance(TimeSpan.FromSeconds(11));
         AwaitGateway();
         _time.Advance(TimeSpan.FromMilliseconds(100));
-        Assert.Equal(1, _consensus.ExpectMsg<ClientEvent>().Event.Segments[0].FirstSequence);
+        Assert.Equal(1, _consensus.ExpectMsg<ClientEvent>().Event.Batches[0].FirstSequence);
     }
 
     [Theory]
@@ -214,21 +214,21 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
         _executor.ExpectMsg<ResultsAcknowledged>();
     }
 
-    private CommandSegment Batch(long sequence, int bytes = 50_000) =>
-        CommandSegment.Create(_genesis.ChainId, _session, sequence, new Height(100_000), [new byte[bytes]]);
+    private CommandBatch Batch(long sequence, int bytes = 50_000) =>
+        CommandBatch.Create(_genesis.ChainId, _session, sequence, new Height(100_000), [new byte[bytes]]);
 
-    private async Task SubmitAsync(CommandSegment batch, RightsOutcome outcome)
+    private async Task SubmitAsync(CommandBatch batch, RightsOutcome outcome)
     {
         await _client.SendAsync(batch);
-        Answer(_executor.ExpectMsg<ExecutorActor.LookUpResults>().Segment, outcome);
+        Answer(_executor.ExpectMsg<ExecutorActor.LookUpResults>().Batch, outcome);
     }
 
-    private void Answer(CommandSegment batch, RightsOutcome outcome) =>
+    private void Answer(CommandBatch batch, RightsOutcome outcome) =>
         _gateway.Tell(new ExecutorActor.NotExecuted(batch.Key, new RightsVerdict(outcome, batch.BodyDigest, RightsCommand.NoGrant)));
 
-    private async Task<CommandSegment> ExecuteAsync(CommandStatus status = CommandStatus.Executed)
+    private async Task<CommandBatch> ExecuteAsync(CommandStatus status = CommandStatus.Executed)
     {
-        var ordered = _consensus.ExpectMsg<ClientEvent>().Event.Segments.Single();
+        var ordered = _consensus.ExpectMsg<ClientEvent>().Event.Batches.Single();
         _gateway.Tell(new ExecutorActor.Executed([Results.Of(ordered, status)]));
         await _client.ReceiveAsync(FrameType.Replies, Replies.Parser);
         return ordered;

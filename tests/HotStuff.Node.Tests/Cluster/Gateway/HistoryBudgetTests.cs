@@ -1,4 +1,4 @@
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 
 namespace HotStuff.Cluster.Tests;
@@ -42,7 +42,7 @@ public sealed class HistoryBudgetTests
         Assert.Equal(64, admitted.Count);
         Assert.False(Budget.IsUsedUp("alpha"));
         Assert.True(IsAdmitted(admitted[0]));
-        Assert.False(IsAdmitted(CommandSegment.Create(Session, 1, [new byte[Size]])));
+        Assert.False(IsAdmitted(CommandBatch.Create(Session, 1, [new byte[Size]])));
         Pass(TimeSpan.FromMinutes(2));
         Assert.Equal(64, Batches().TakeWhile(IsAdmitted).Count());
     }
@@ -76,15 +76,15 @@ public sealed class HistoryBudgetTests
         Assert.Equal(512, Commit(IsAccepted, payer: "alpha"));
     }
 
-    private bool IsAdmitted(CommandSegment batch) => Budget.TryAdmit("alpha", batch);
+    private bool IsAdmitted(CommandBatch batch) => Budget.TryAdmit("alpha", batch);
 
-    private bool IsAccepted(CommandSegment batch) => _accounts.TryAcceptIntoHistory(Peer, batch);
+    private bool IsAccepted(CommandBatch batch) => _accounts.TryAcceptIntoHistory(Peer, batch);
 
-    private IEnumerable<CommandSegment> Batches() =>
-        Enumerable.Repeat(new byte[Size - HistoryLedger.BlockOverhead - CommandSegment.HeaderSize - 3], 1000)
-            .Select(command => CommandSegment.Create(Session, ++_sequence, [command]));
+    private IEnumerable<CommandBatch> Batches() =>
+        Enumerable.Repeat(new byte[Size - HistoryLedger.BlockOverhead - CommandBatch.HeaderSize - 3], 1000)
+            .Select(command => CommandBatch.Create(Session, ++_sequence, [command]));
 
-    private int Commit(Func<CommandSegment, bool> admits, string? payer)
+    private int Commit(Func<CommandBatch, bool> admits, string? payer)
     {
         var count = 0;
         foreach (var batch in Batches().TakeWhile(admits))

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -29,9 +29,9 @@ public abstract class ListenerTests(bool isSigned)
         { "broken protobuf", ClientDisconnect.BadMessage },
         { "short trace context", ClientDisconnect.BadMessage },
         { "trace context of zeros", ClientDisconnect.BadMessage },
-        { "not a segment", ClientDisconnect.BadSegment },
+        { "not a batch", ClientDisconnect.BadSegment },
         { "trailing byte", ClientDisconnect.BadSegment },
-        { "another client's segment", ClientDisconnect.BadSegment },
+        { "another client's batch", ClientDisconnect.BadSegment },
         { "count beyond the body", ClientDisconnect.BadSegment },
     };
 
@@ -48,7 +48,7 @@ public abstract class ListenerTests(bool isSigned)
         await bad.EndAsync();
 
         await Eventually.Holds(() => listener.Disconnects((ClientDisconnect)reason) == 1, "the counted reason");
-        await good.SendAsync(good.Segment(1, Command));
+        await good.SendAsync(good.Batch(1, Command));
         Assert.Equal(FrameType.Replies, (await good.ReceiveAsync())?.Type);
         // The listener counts the reason before it removes the connection.
         await Eventually.Holds(() => listener.Connections == 1, "only the good connection");
@@ -56,21 +56,21 @@ public abstract class ListenerTests(bool isSigned)
     }
 
     [Fact]
-    public async Task A_segment_beyond_the_limits_is_rejected_and_the_connection_stays()
+    public async Task A_batch_beyond_the_limits_is_rejected_and_the_connection_stays()
     {
         await using var cluster = await StartAsync(
-            limits: ChainOptions.Default.Limits with { MaxCommandBytes = 10 }, configure: options => options with { MaxSegmentCommands = 3 });
+            limits: ChainOptions.Default.Limits with { MaxCommandBytes = 10 }, configure: options => options with { MaxBatchCommands = 3 });
         using var client = await RawClient.GreetAsync(cluster);
 
-        foreach (var segment in new[] { client.Segment(5, Command, new byte[11]), client.Segment(5, Command, Command, Command, Command) })
+        foreach (var batch in new[] { client.Batch(5, Command, new byte[11]), client.Batch(5, Command, Command, Command, Command) })
         {
-            await client.SendAsync(segment);
+            await client.SendAsync(batch);
             var rejected = Rejected.Parser.ParseFrom((await client.ReceiveAsync())!.Value.Message);
             Assert.Equal(Rejected.Types.Reason.TooLarge, rejected.Reason);
-            Assert.Equal((5UL, (uint)segment.Count), (rejected.FirstSequence, rejected.Count));
+            Assert.Equal((5UL, (uint)batch.Count), (rejected.FirstSequence, rejected.Count));
         }
 
-        await client.SendAsync(client.Segment(5, new byte[10], Command, Command));
+        await client.SendAsync(client.Batch(5, new byte[10], Command, Command));
         Assert.Equal(FrameType.Replies, (await client.ReceiveAsync())?.Type);
         Assert.Single(cluster[0].Received);
     }
@@ -81,7 +81,7 @@ public abstract class ListenerTests(bool isSigned)
         await using var cluster = await StartAsync();
         using var client = await RawClient.ConnectAsync(cluster[0].Listener);
 
-        await client.SendAsync(client.Segment(1, Command));
+        await client.SendAsync(client.Batch(1, Command));
 
         Assert.Null(await client.ReceiveAsync());
         Assert.Empty(cluster[0].Received);
@@ -101,7 +101,7 @@ public abstract class ListenerTests(bool isSigned)
 
         Assert.Null(await silent.ReceiveAsync());
         await Eventually.Holds(() => listener.Disconnects(ClientDisconnect.NoHello) == 1, "the counted reason");
-        await greeted.SendAsync(greeted.Segment(1, Command));
+        await greeted.SendAsync(greeted.Batch(1, Command));
         Assert.Equal(FrameType.Replies, (await greeted.ReceiveAsync())?.Type);
     }
 
@@ -128,8 +128,8 @@ public abstract class ListenerTests(bool isSigned)
         var listener = cluster[0].Listener;
         using var first = await RawClient.GreetAsync(cluster);
         using var second = await RawClient.GreetAsync(cluster);
-        await first.SendAsync(first.Segment(1, Command));
-        await second.SendAsync(second.Segment(1, Command));
+        await first.SendAsync(first.Batch(1, Command));
+        await second.SendAsync(second.Batch(1, Command));
         await Eventually.Holds(() => cluster[0].Received.Count == 2, "both to wait for an answer");
         using var third = await RawClient.ConnectAsync(listener);
 
@@ -150,7 +150,7 @@ public abstract class ListenerTests(bool isSigned)
         using var active = await RawClient.GreetAsync(cluster);
         using var silent = await RawClient.GreetAsync(cluster);
         time.Advance(TimeSpan.FromSeconds(2));
-        await active.SendAsync(active.Segment(1, Command));
+        await active.SendAsync(active.Batch(1, Command));
         Assert.Equal(FrameType.Replies, (await active.ReceiveAsync())?.Type);
         time.Advance(TimeSpan.FromSeconds(2));
 
@@ -160,7 +160,7 @@ public abstract class ListenerTests(bool isSigned)
         await Eventually.Holds(() => listener.Disconnects(ClientDisconnect.MadeRoom) == 1, "the end to be counted");
         foreach (var served in (RawClient[])[client, active])
         {
-            await served.SendAsync(served.Segment(2, Command));
+            await served.SendAsync(served.Batch(2, Command));
             Assert.Equal(FrameType.Replies, (await served.ReceiveAsync())?.Type);
         }
     }
@@ -178,7 +178,7 @@ public abstract class ListenerTests(bool isSigned)
         for (var i = 1; i <= 4; i++)
         {
             busy.Add(await RawClient.GreetAsync(cluster));
-            await busy[^1].SendAsync(busy[^1].Segment(1, Command));
+            await busy[^1].SendAsync(busy[^1].Batch(1, Command));
             await Eventually.Holds(() => cluster[0].Received.Count == i, "the commands");
             time.Advance(TimeSpan.FromSeconds(1));
         }
@@ -200,7 +200,7 @@ public abstract class ListenerTests(bool isSigned)
         await using var cluster = await StartAsync(configure: options => options with { MaxQueuedBytes = 256 * 1024 });
         var listener = cluster[0].Listener;
         using var slow = await RawClient.GreetAsync(cluster);
-        var results = Results.Of(slow.Segment(1, new byte[64 * 1024]), command => command);
+        var results = Results.Of(slow.Batch(1, new byte[64 * 1024]), command => command);
 
         await Eventually.Holds(
             () =>
@@ -221,7 +221,7 @@ public abstract class ListenerTests(bool isSigned)
         var listener = cluster[0].Listener;
         using var slow = await RawClient.GreetAsync(cluster);
         using var idle = await RawClient.GreetAsync(cluster);
-        var results = Results.Of(slow.Segment(1, new byte[60 * 1024]), command => command);
+        var results = Results.Of(slow.Batch(1, new byte[60 * 1024]), command => command);
         for (var i = 0; i < 400; i++)
             cluster[0].Reply(slow.ClientId, results);
 
@@ -233,7 +233,7 @@ public abstract class ListenerTests(bool isSigned)
             },
             "the one that does not read to be disconnected");
 
-        await idle.SendAsync(idle.Segment(1, Command));
+        await idle.SendAsync(idle.Batch(1, Command));
         Assert.Equal(FrameType.Replies, (await idle.ReceiveAsync())?.Type);
     }
 
@@ -245,7 +245,7 @@ public abstract class ListenerTests(bool isSigned)
         var listener = cluster[0].Listener;
         using var slower = await RawClient.GreetAsync(cluster);
         using var slow = await RawClient.GreetAsync(cluster);
-        var results = Results.Of(slow.Segment(1, new byte[60 * 1024]), command => command);
+        var results = Results.Of(slow.Batch(1, new byte[60 * 1024]), command => command);
         for (var i = 0; i < 100; i++)
             cluster[0].Reply(slow.ClientId, results);
 
@@ -264,15 +264,15 @@ public abstract class ListenerTests(bool isSigned)
     }
 
     [Fact]
-    public async Task A_connection_is_read_no_further_than_its_window_until_segments_are_released()
+    public async Task A_connection_is_read_no_further_than_its_window_until_batches_are_released()
     {
         await using var cluster = await StartAsync(limits: ChainOptions.Default.Limits with { ClientWindow = 4 });
         cluster[0].Releases = false;
         using var client = await RawClient.GreetAsync(cluster);
         for (var first = 1; first <= 9; first += 2)
-            await client.SendAsync(client.Segment(first, Command, Command));
+            await client.SendAsync(client.Batch(first, Command, Command));
 
-        // Two segments fill the window; their replies show that both were handed over.
+        // Two batches fill the window; their replies show that both were handed over.
         Assert.Equal(FrameType.Replies, (await client.ReceiveAsync())?.Type);
         Assert.Equal(FrameType.Replies, (await client.ReceiveAsync())?.Type);
         Assert.Equal(2, cluster[0].Received.Count);
@@ -290,11 +290,11 @@ public abstract class ListenerTests(bool isSigned)
 
     private static byte[] Bytes(string what, RawClient client, ClientListenerOptions options)
     {
-        var segment = client.Segment(1, Command).Encoded.ToArray();
+        var batch = client.Batch(1, Command).Encoded.ToArray();
         return what switch
         {
             "empty frame" => [0, 0, 0, 0],
-            "oversized frame" => Submit(new byte[Math.Max(options.MaxSegmentBytes, options.CurrentLimits.MaxCommandBytes) + 1000]),
+            "oversized frame" => Submit(new byte[Math.Max(options.MaxBatchBytes, options.CurrentLimits.MaxCommandBytes) + 1000]),
             "largest length" => [0xff, 0xff, 0xff, 0xff, (byte)FrameType.Submit],
             "unknown type" => [0, 0, 0, 1, 200],
             "a replica's type" => RawClient.Encode(FrameType.Welcome, new Welcome { Replica = 1 }),
@@ -302,13 +302,13 @@ public abstract class ListenerTests(bool isSigned)
             "broken protobuf" => [0, 0, 0, 3, (byte)FrameType.Submit, 0x0a, 0x7f],
             "short trace context" => RawClient.Encode(FrameType.Submit, new Submit { TraceParent = ByteString.CopyFrom(1, 2, 3) }),
             "trace context of zeros" => RawClient.Encode(FrameType.Submit, new Submit { TraceParent = ByteString.CopyFrom(new byte[24]) }),
-            "not a segment" => Submit(new byte[100]),
-            "trailing byte" => Submit([.. segment, 0]),
-            "another client's segment" => Submit(CommandSegment.Create(new ClientId(1), 1, [Command]).Encoded.ToArray()),
-            "count beyond the body" => Submit([.. segment[..24], 0x7f, 0xff, 0xff, 0xff, .. segment[28..]]),
+            "not a batch" => Submit(new byte[100]),
+            "trailing byte" => Submit([.. batch, 0]),
+            "another client's batch" => Submit(CommandBatch.Create(new ClientId(1), 1, [Command]).Encoded.ToArray()),
+            "count beyond the body" => Submit([.. batch[..24], 0x7f, 0xff, 0xff, 0xff, .. batch[28..]]),
             _ => throw new ArgumentOutOfRangeException(nameof(what), what, "no such case"),
         };
 
-        static byte[] Submit(byte[] bytes) => RawClient.Encode(FrameType.Submit, new Submit { Segment = ByteString.CopyFrom(bytes) });
+        static byte[] Submit(byte[] bytes) => RawClient.Encode(FrameType.Submit, new Submit { Batch = ByteString.CopyFrom(bytes) });
     }
 }

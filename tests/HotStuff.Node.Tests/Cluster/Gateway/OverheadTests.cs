@@ -2,7 +2,7 @@ using System.Net;
 using Google.Protobuf;
 using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;
@@ -21,7 +21,7 @@ public sealed class OverheadTests
             limits: ChainOptions.Default.Limits with { MaxCommandBytes = 10 }, configure: options => options with { TimeProvider = time });
         using var flooder = await RawClient.GreetAsync(cluster);
         using var other = await RawClient.GreetAsync(cluster);
-        var oversized = new Submit { Segment = ByteString.CopyFrom(flooder.Segment(1, new byte[11]).Encoded.Span) };
+        var oversized = new Submit { Batch = ByteString.CopyFrom(flooder.Batch(1, new byte[11]).Encoded.Span) };
         var request = kind == "status"
             ? RawClient.Encode(FrameType.StatusRequest, new StatusRequest())
             : RawClient.Encode(FrameType.Submit, oversized);

@@ -1,6 +1,6 @@
 using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -30,18 +30,18 @@ public sealed class SignedListenerTests
         using var signer = ClientSigner.Create(chain, Height.Genesis);
         using var other = ClientSigner.Create(chain, Height.Genesis);
         using var client = await RawClient.OpenAsync(cluster[0].Listener, cluster[0].Replica, chain, signer);
-        await client.SendAsync(CommandSegment.Create(chain, signer, 1, Later, Commands));
+        await client.SendAsync(CommandBatch.Create(chain, signer, 1, Later, Commands));
         Assert.Equal(FrameType.Replies, (await client.ReceiveAsync())?.Type);
 
-        var encoded = CommandSegment.Create(chain, signer, 2, Later, Commands).Encoded.ToArray();
+        var encoded = CommandBatch.Create(chain, signer, 2, Later, Commands).Encoded.ToArray();
         await client.SendAsync(FrameType.Submit, new Submit
         {
-            Segment = Google.Protobuf.ByteString.CopyFrom(what switch
+            Batch = Google.Protobuf.ByteString.CopyFrom(what switch
             {
                 "another key" => Create(chain, new Impostor(signer.Client, other)),
                 "another chain" => Create(new ChainId(Digest.Of([1])), signer),
                 "changed commands" => [.. encoded[..^1], (byte)(encoded[^1] ^ 1)],
-                "unsigned" => CommandSegment.Create(signer.Client, 2, Commands).Encoded.ToArray(),
+                "unsigned" => CommandBatch.Create(signer.Client, 2, Commands).Encoded.ToArray(),
                 _ => Create(chain, other),
             }),
         });
@@ -50,7 +50,7 @@ public sealed class SignedListenerTests
         await Eventually.Holds(() => cluster[0].Listener.Disconnects((ClientDisconnect)reason) == 1, "the counted reason");
         Assert.Single(cluster[0].Received);
 
-        static byte[] Create(ChainId chain, IClientSigner signer) => CommandSegment.Create(chain, signer, 2, Later, Commands).Encoded.ToArray();
+        static byte[] Create(ChainId chain, IClientSigner signer) => CommandBatch.Create(chain, signer, 2, Later, Commands).Encoded.ToArray();
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class SignedListenerTests
         {
             using var signer = ClientSigner.Create(chain, Height.Genesis);
             await client.SendAsync(FrameType.OpenSession, RawClient.Open(new ReplicaId(0), chain, signer, nonce));
-            await client.SendAsync(CommandSegment.Create(chain, signer, 1, Later, Commands));
+            await client.SendAsync(CommandBatch.Create(chain, signer, 1, Later, Commands));
             Assert.Equal(FrameType.Replies, (await client.ReceiveAsync())?.Type);
         }
     }

@@ -1,7 +1,7 @@
 using Google.Protobuf;
 using HotStuff.Client.Tests.Support;
 using HotStuff.ClientProtocol;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -61,7 +61,7 @@ public sealed class UnreadAnswersTests
             if (ended == 3)
                 time.Advance(TimeSpan.FromMinutes(1));
             using var mute = await RawClient.GreetAsync(cluster);
-            cluster[0].Reply(mute.ClientId, Results.Of(mute.Segment(1, new byte[2000]), command => command));
+            cluster[0].Reply(mute.ClientId, Results.Of(mute.Batch(1, new byte[2000]), command => command));
             await Eventually.Holds(() => listener.Disconnects(ClientDisconnect.SlowReader) == ended && listener.Connections == 0, "its end");
         }
 

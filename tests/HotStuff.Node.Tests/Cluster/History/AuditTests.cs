@@ -97,7 +97,7 @@ public sealed class AuditTests(RecordedChain chain) : IDisposable
             var (old, parent) = (blocks[i], blocks[i - 1]);
             var justify = old.Justify with { Statement = old.Justify.Statement with { Block = parent.Id } };
             blocks[i] = Block.Create(
-                chain.Genesis.ChainId, old.Epoch, old.View, old.Height, old.Time, old.Proposer, justify, [], old.Suspensions);
+                chain.Genesis.ChainId, old.Epoch, old.View, old.Height, old.Time, old.Proposer, justify, [], old.Exclusions);
         }
 
         var archive = Write("rewritten", blocks.Select(block => new FileRecord(RecordKind.Block, block.Encoded, 0, 0)));

@@ -64,15 +64,15 @@ public sealed class CarriedKeysTests
 
     private static ClientKey NewKey() => new(Signatures.Ed25519Keys.Import(HostRuntime.Default.RandomBytes(32)));
 
-    private static NextEpoch Draft(CarriedKeys carried) => carried.Draft(Chain.Restored.Latest.Salvage!, new MemberChanges().Make(First), new(), []);
+    private static NextEpoch Draft(CarriedKeys carried) => carried.Draft(Chain.Restored.Latest.Salvage!, new ValidatorChanges().Make(First), new(), []);
 
-    private static CommandSegment Revoke(ClientRights rights, ClientKey revoked)
+    private static CommandBatch Revoke(ClientRights rights, ClientKey revoked)
     {
         using var key = NewKey();
         using var session = ClientSigner.Create(First.ChainId, Height.Genesis);
         var grant = ClientGrant.Create(
             First.ChainId, Alpha.PublicKey.Span, key.PublicKey.Span, "admin", rights, "", DateTimeOffset.UnixEpoch.AddYears(1), bytes => Alpha.Sign(bytes));
-        return CommandSegment.Create(
+        return CommandBatch.Create(
             First.ChainId, session, 1, new Height(1000),
             [RightsCommand.UseGrant(First.ChainId, session.Client, grant, bytes => key.Sign(bytes)), RightsCommand.Revoke(revoked.PublicKey.Span)]);
     }

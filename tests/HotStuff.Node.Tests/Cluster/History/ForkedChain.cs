@@ -42,7 +42,7 @@ internal sealed class ForkedChain
         return ([.. blocks, closing, Block.Opening(Genesis.ChainId, closing)], (epochs ?? First).EndAt(closing, next, Signers));
     }
 
-    public Block Child(Block parent, params CommandSegment[] batches) => Block.Create(
+    public Block Child(Block parent, params CommandBatch[] batches) => Block.Create(
         Genesis.ChainId, parent.Epoch, parent.View.Next, parent.Height.Next, DateTimeOffset.UnixEpoch.AddDays(parent.Height.Next.Number), default,
         Certify(parent), batches, [], true);
 

@@ -271,8 +271,8 @@ public sealed class OneHistoryTests : IDisposable
             [CommandStatus.SessionExpired, CommandStatus.SessionExpired, CommandStatus.Executed],
             results.Select(batch => batch.Find(batch.FirstSequence).Status));
 
-        static CommandSegment Batch(ClientSigner client, long sequence) =>
-            CommandSegment.Create(Chain.Genesis.ChainId, client, sequence, new Height(1_000_000), [KeyValueCommand.Increment("balance"u8, 100)]);
+        static CommandBatch Batch(ClientSigner client, long sequence) =>
+            CommandBatch.Create(Chain.Genesis.ChainId, client, sequence, new Height(1_000_000), [KeyValueCommand.Increment("balance"u8, 100)]);
     }
 
     private static (List<Block> Blocks, EpochChain Epochs) Renewed() => Chain.End(Chain.Lost, Chain.First.Renewing(4));

@@ -31,7 +31,7 @@ public sealed class RestorePlanTests : IDisposable
     public void An_archive_from_block_1_is_enough_however_many_runs_it_has()
     {
         using var client = ClientSigner.Create(Chain.Genesis.ChainId, Height.Genesis);
-        var batch = CommandSegment.Create(Chain.Genesis.ChainId, client, 1, new Height(1000), [new byte[60_000]]);
+        var batch = CommandBatch.Create(Chain.Genesis.ChainId, client, 1, new Height(1000), [new byte[60_000]]);
         List<Block> blocks = [Blocks[0]];
         while (blocks.Count < 150)
             blocks.Add(Chain.Child(blocks[^1], batch));
@@ -227,7 +227,7 @@ public sealed class RestorePlanTests : IDisposable
     public void The_owners_can_choose_an_earlier_height_or_time()
     {
         using var client = ClientSigner.Create(Chain.Genesis.ChainId, Height.Genesis);
-        var accident = CommandSegment.Create(Chain.Genesis.ChainId, client, 1, new Height(1000), [KeyValueCommand.Increment("n"u8, 1)]);
+        var accident = CommandBatch.Create(Chain.Genesis.ChainId, client, 1, new Height(1000), [KeyValueCommand.Increment("n"u8, 1)]);
         ChainCopy[] copies = [BackupOf("backup", [.. Blocks, Chain.Child(Blocks[^1], accident)]), Archive("archive", Blocks)];
 
         var plan = Plan(new() { ToTime = Blocks[6].Time!.Value.AddHours(1) }, Chain.First, copies);

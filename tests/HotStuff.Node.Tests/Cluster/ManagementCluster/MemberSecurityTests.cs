@@ -13,7 +13,7 @@ public sealed class MemberSecurityTests : IDisposable
     private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain = KeyGenerator.Create("members", 4);
     private static readonly IdentityKeys Identities = new(Chain.Genesis);
     private static readonly Address Anywhere = new("tcp", "ops", "127.0.0.1", 1);
-    private static readonly MemberSecret Secret = new("correct-horse-battery-staple");
+    private static readonly ManagementSecret Secret = new("correct-horse-battery-staple");
 
     private readonly SocketPairs _sockets = new();
 
@@ -35,7 +35,7 @@ public sealed class MemberSecurityTests : IDisposable
     [Trait("Run", "long")]
     public async Task A_caller_with_neither_key_nor_secret_is_rejected()
     {
-        Assert.False(await MeetAsync(Seed(new MemberSecret("another-secret-of-16")), Replica(3, Secret)));
+        Assert.False(await MeetAsync(Seed(new ManagementSecret("another-secret-of-16")), Replica(3, Secret)));
         Assert.False(await MeetAsync(Seed(null), Replica(3, Secret)));
         Assert.False(await MeetAsync(Replica(1), Seed(Secret)));
         var other = KeyGenerator.Create("members", 4).Keys[1].CreateSigner();
@@ -68,15 +68,15 @@ public sealed class MemberSecurityTests : IDisposable
         File.Delete(file);
     }
 
-    private static ReplicaSecurity Replica(int replica, MemberSecret? secret = null)
+    private static ReplicaSecurity Replica(int replica, ManagementSecret? secret = null)
     {
         var signer = Chain.Keys[replica].CreateSigner();
         return Of(() => signer, secret);
     }
 
-    private static ReplicaSecurity Seed(MemberSecret? secret) => Of(() => null, secret);
+    private static ReplicaSecurity Seed(ManagementSecret? secret) => Of(() => null, secret);
 
-    private static ReplicaSecurity Of(Func<IReplicaSigner?> signer, MemberSecret? secret) => new(
+    private static ReplicaSecurity Of(Func<IReplicaSigner?> signer, ManagementSecret? secret) => new(
         TlsMode.Auto,
         Chain.Genesis.ChainId,
         new OwnCertificate(Chain.Genesis.ChainId, signer, TimeProvider.System) { Secret = secret },

@@ -76,7 +76,7 @@ public sealed class ClientTracesTests : IDisposable
         var traces = CommandTraces.Create(settings, new ReplicaId(0), _time)!;
 
         for (var sequence = 1; sequence <= 100; sequence++)
-            traces.Received(CommandSegment.Create(Client, sequence, [new byte[] { 1 }]), TimeSpan.Zero);
+            traces.Received(CommandBatch.Create(Client, sequence, [new byte[] { 1 }]), TimeSpan.Zero);
 
         Assert.Equal(20, _spans.Count);
     }

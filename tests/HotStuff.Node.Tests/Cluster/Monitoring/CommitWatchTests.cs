@@ -54,6 +54,6 @@ public sealed class CommitWatchTests
     private TimeSpan? Look(long commands, int? oldest, int after)
     {
         _time.Advance(TimeSpan.FromSeconds(after));
-        return _watch.Look(commands, oldest is { } sequence ? new SegmentKey(default, sequence, 1) : null, Bound);
+        return _watch.Look(commands, oldest is { } sequence ? new BatchKey(default, sequence, 1) : null, Bound);
     }
 }

@@ -97,7 +97,7 @@ public sealed class ClientEpochTests
         next.Save(file);
         var options = nodes.ClientOptions;
         var invited = await HotStuffClient.ProposeEpochAsync(options, nodes.Unapproved(next), Bound);
-        Assert.Equal(present.Committee.Members, invited.Select(answer => answer.Replica));
+        Assert.Equal(present.Committee.Validators, invited.Select(answer => answer.Replica));
         Assert.All(invited, answer => Assert.Contains("approvals", answer.Problem, StringComparison.Ordinal));
         foreach (var member in members.Where(member => !nodes.Nodes.ContainsKey(member)))
             await nodes.StartAsync(member, $"{Settings}, next-epoch-file = {HoconPath.Quote(file)}");

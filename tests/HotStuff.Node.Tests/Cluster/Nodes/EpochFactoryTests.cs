@@ -24,7 +24,7 @@ public sealed class EpochFactoryTests
         var now = DateTimeOffset.UnixEpoch;
 
         replica.Advance(new ReplicaEvent.Started(), now);
-        var effects = replica.Advance(new ReplicaEvent.CommandsArrived([TestValidators.Segment(1, 1, [1])], PassedOn: false), now);
+        var effects = replica.Advance(new ReplicaEvent.CommandsArrived([TestValidators.Batch(1, 1, [1])], IsForwarded: false), now);
 
         var started = effects.OfType<Effect.StartTimer>().Single(effect => effect.Timer.Kind == TimerKind.View);
         Assert.Equal(milliseconds, started.After.TotalMilliseconds);

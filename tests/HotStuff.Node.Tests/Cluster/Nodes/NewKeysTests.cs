@@ -19,7 +19,7 @@ public sealed class NewKeysTests
         for (var i = 0; i < 4; i++)
             await nodes.StartAsync(i, Settings);
         var present = nodes.Nodes[0].Configuration;
-        var renewed = present.Committee.Members.Take(3).Select(replica => ReplicaKeys.Create(present, replica)).ToList();
+        var renewed = present.Committee.Validators.Take(3).Select(replica => ReplicaKeys.Create(present, replica)).ToList();
         var next = nodes.Approve(NextEpoch.Draft(
             present, [.. renewed.Zip(present.Validators, (keys, old) => keys.Describe(old.Address)), present.Validators[3]]));
         foreach (var keys in renewed)

@@ -1,5 +1,5 @@
 using Akka.Actor;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -241,12 +241,12 @@ public sealed class RightsTests : IDisposable
         await Eventually.Holds(async () => (await node.ReportAsync(false, default)).HistoryUsage is not null);
         using var session = ClientSigner.CreateIn(node.Configuration, Height.Genesis);
         var batches = Enumerable.Range(1, 30)
-            .Select(i => CommandSegment.Create(nodes.Genesis.ChainId, session, i, new Height(1000), [new byte[200_000]]));
+            .Select(i => CommandBatch.Create(nodes.Genesis.ChainId, session, i, new Height(1000), [new byte[200_000]]));
         nodes.Nodes[1].Pause();
         nodes.Nodes[2].Pause();
 
         node.ConsensusSystem.ActorSelection("/user/consensus").Tell(
-            new ClientEvent(new ReplicaEvent.CommandsArrived([.. batches], PassedOn: true) { ForwardedBy = new(3) }), ActorRefs.NoSender);
+            new ClientEvent(new ReplicaEvent.CommandsArrived([.. batches], IsForwarded: true) { ForwardedBy = new(3) }), ActorRefs.NoSender);
 
         var pending = 0L;
         await Eventually.Holds(async () => (pending = (await node.ReportAsync(false, default)).Status.PendingCommands) > 0);

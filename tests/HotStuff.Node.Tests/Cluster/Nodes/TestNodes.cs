@@ -87,7 +87,7 @@ internal sealed class TestNodes : IAsyncDisposable
     /// <summary>A next epoch with one more observer, approved by all.</summary>
     public NextEpoch DraftObserver(EpochConfiguration current)
     {
-        var drafted = new MemberChanges { Added = 1, AddsObservers = true }.Make(current);
+        var drafted = new ValidatorChanges { Added = 1, AddsObservers = true }.Make(current);
         _keys.AddRange(drafted.ObserverKeys);
         return Approve(NextEpoch.DraftWithObservers(current, drafted.Observers));
     }

@@ -49,7 +49,7 @@ public sealed class TraceTests
         for (var sequence = 1; sequence <= 400; sequence++)
         {
             foreach (var replica in replicas)
-                replica.Received(CommandSegment.Create(client, sequence, [new byte[] { 1 }]), TimeSpan.Zero);
+                replica.Received(CommandBatch.Create(client, sequence, [new byte[] { 1 }]), TimeSpan.Zero);
         }
 
         var own = spans.Where(span => (string?)span.GetTagItem("hotstuff.client") == CommandTraces.NameOf(client)).ToLookup(span => (string)span.GetTagItem("hotstuff.replica")!, span => span.TraceId);
@@ -62,12 +62,12 @@ public sealed class TraceTests
     {
         var spans = new ConcurrentQueue<Activity>();
         using var listener = Listen(spans);
-        var segment = CommandSegment.Create(new ClientId(78), 1, [new byte[] { 1 }]);
+        var batch = CommandBatch.Create(new ClientId(78), 1, [new byte[] { 1 }]);
 
-        CommandTraces.Create(new TracesSettings(Enabled: true, Sample: 0, Endpoint: null), new ReplicaId(0))!.Received(segment, TimeSpan.Zero);
-        CommandTraces.Create(new TracesSettings(Enabled: true, Sample: 1, Endpoint: null), new ReplicaId(1))!.Received(segment, TimeSpan.Zero);
+        CommandTraces.Create(new TracesSettings(Enabled: true, Sample: 0, Endpoint: null), new ReplicaId(0))!.Received(batch, TimeSpan.Zero);
+        CommandTraces.Create(new TracesSettings(Enabled: true, Sample: 1, Endpoint: null), new ReplicaId(1))!.Received(batch, TimeSpan.Zero);
 
-        Assert.Equal("r1", Assert.Single(spans, span => span.TraceId == CommandTraces.TraceIdOf(segment.Client, 1)).GetTagItem("hotstuff.replica"));
+        Assert.Equal("r1", Assert.Single(spans, span => span.TraceId == CommandTraces.TraceIdOf(batch.Client, 1)).GetTagItem("hotstuff.replica"));
         Assert.Null(CommandTraces.Create(new TracesSettings(Enabled: false, Sample: 1, Endpoint: null), new ReplicaId(0)));
     }
 

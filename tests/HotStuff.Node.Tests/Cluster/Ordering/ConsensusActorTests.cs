@@ -10,7 +10,7 @@ namespace HotStuff.Cluster.Tests;
 /// <summary>How the consensus actor carries out effects, and in which order.</summary>
 public sealed class ConsensusActorTests : ActorTests
 {
-    private static readonly CommandSegment Segment = TestValidators.Segment(7, 1, [1, 2, 3]);
+    private static readonly CommandBatch Batch = TestValidators.Batch(7, 1, [1, 2, 3]);
 
     private readonly List<string> _done = [];
     private readonly NodeCounters _counters = new();
@@ -22,7 +22,7 @@ public sealed class ConsensusActorTests : ActorTests
         var actor = Start(1, Store());
         actor.Tell(Changed([.. new[] { 0, 2, 3 }.Select(Peer)]));
         _done.Clear();
-        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Segment], PassedOn: false)));
+        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Batch], IsForwarded: false)));
         Assert.Equal(["persist", "P1 to 0", "P1 to 2", "P1 to 3", "V1 to 2"], _done);
     }
 
@@ -32,7 +32,7 @@ public sealed class ConsensusActorTests : ActorTests
         var actor = Start(0, Store());
         actor.Tell(Changed([.. new[] { 1, 2, 3 }.Select(Peer)]));
         _done.Clear();
-        var verified = new MessageVerifier(TestValidators.Four.Genesis).Verify(new Unverified<Proposal>(TestValidators.Four.FirstProposal(Segment)));
+        var verified = new MessageVerifier(TestValidators.Four.Genesis).Verify(new Unverified<Proposal>(TestValidators.Four.FirstProposal(Batch)));
         actor.Tell(new PeerEvent(new ReplicaEvent.ProposalReceived(verified.Value!)));
         Assert.Equal(["persist", "V1 to 2"], _done);
     }
@@ -42,7 +42,7 @@ public sealed class ConsensusActorTests : ActorTests
     {
         var store = Store();
         var actor = Start(2, store);
-        var verified = new MessageVerifier(TestValidators.Four.Genesis).Verify(new Unverified<Proposal>(TestValidators.Four.FirstProposal(Segment)));
+        var verified = new MessageVerifier(TestValidators.Four.Genesis).Verify(new Unverified<Proposal>(TestValidators.Four.FirstProposal(Batch)));
         actor.Tell(new PeerEvent(new ReplicaEvent.ProposalReceived(verified.Value!)));
         Assert.Equal(new View(2), store.LoadRecord()!.LastProposal!.Value.View);
 
@@ -57,7 +57,7 @@ public sealed class ConsensusActorTests : ActorTests
     {
         var store = Store();
         var actor = ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(2, store) with { Writer = CreateTestProbe() }));
-        var verified = new MessageVerifier(TestValidators.Four.Genesis).Verify(new Unverified<Proposal>(TestValidators.Four.FirstProposal(Segment)));
+        var verified = new MessageVerifier(TestValidators.Four.Genesis).Verify(new Unverified<Proposal>(TestValidators.Four.FirstProposal(Batch)));
         actor.Tell(new PeerEvent(new ReplicaEvent.ProposalReceived(verified.Value!)));
         Watch(actor);
         Sys.Stop(actor);
@@ -70,7 +70,7 @@ public sealed class ConsensusActorTests : ActorTests
     {
         var store = Store();
         var actor = Sys.ActorOf(ConsensusActor.Props(SetupOf(2, store)));
-        var verified = new MessageVerifier(TestValidators.Four.Genesis).Verify(new Unverified<Proposal>(TestValidators.Four.FirstProposal(Segment)));
+        var verified = new MessageVerifier(TestValidators.Four.Genesis).Verify(new Unverified<Proposal>(TestValidators.Four.FirstProposal(Batch)));
         actor.Tell(new PeerEvent(new ReplicaEvent.ProposalReceived(verified.Value!)));
         Watch(actor);
         actor.Tell(new ReplicaEvent.BlocksFetched(default!));
@@ -85,7 +85,7 @@ public sealed class ConsensusActorTests : ActorTests
         var actor = ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(1, Store()) with { Writer = disk }));
         actor.Tell(Changed([.. new[] { 0, 2, 3 }.Select(Peer)]));
         _done.Clear();
-        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Segment], PassedOn: false)));
+        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Batch], IsForwarded: false)));
         var write = disk.ExpectMsg<WriterActor.Write>();
         Assert.Equal(new View(1), write.Record.LastProposal!.Value.View);
         Assert.Single(write.Blocks);
@@ -104,7 +104,7 @@ public sealed class ConsensusActorTests : ActorTests
         var verifier = new MessageVerifier(validators.Genesis);
         var actor = ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(1, Store()) with { Writer = disk }));
         actor.Tell(Changed([.. new[] { 0, 2, 3 }.Select(Peer)]));
-        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Segment], PassedOn: false)));
+        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Batch], IsForwarded: false)));
         disk.ExpectMsg<WriterActor.Write>();
         for (var i = 0; i < 2 * GroupCommit.MaxWaiting; i++)
             actor.Tell(InquiryOf(3));
@@ -112,7 +112,7 @@ public sealed class ConsensusActorTests : ActorTests
         Assert.True(dropped >= GroupCommit.MaxWaiting);
 
         actor.Tell(InquiryOf(2));
-        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([TestValidators.Segment(8, 1, [1])], PassedOn: false)));
+        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([TestValidators.Batch(8, 1, [1])], IsForwarded: false)));
         actor.Tell(WriterActor.Written.Instance);
 
         Assert.Equal(dropped, _counters.RefusedFor(Refusal.OverBound));
@@ -134,7 +134,7 @@ public sealed class ConsensusActorTests : ActorTests
         var shares = signers.Select(signer => new SignatureShare(signer.Replica, signer.SignShare(SignedBytes.End(genesis.ChainId, end))));
         var handover = new Handover(new MessageVerifier(genesis).Combine(end, [.. shares]).Certificate!.Value, change);
         var actor = ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(1, store, TestValidators.Four, handover) with { Writer = disk }));
-        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Segment], PassedOn: false)));
+        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Batch], IsForwarded: false)));
         var write = disk.ExpectMsg<WriterActor.Write>();
 
         actor.Tell(new ReplicaEvent.CheckpointFetched(MessageVerifier.VerifyChain(opening.Id, [opening])!.Value[0]));
@@ -174,8 +174,8 @@ public sealed class ConsensusActorTests : ActorTests
 
         _done.Clear();
         store.Broken = new StoreException("the disk is full: make room\nand try again", new IOException("no space left"));
-        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Segment], PassedOn: false)));
-        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Segment], PassedOn: false)));
+        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Batch], IsForwarded: false)));
+        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Batch], IsForwarded: false)));
         Assert.Equal($"{actor.Path.Name} stopped: the disk is full: make room", failed.ExpectMsg<string>());
         Assert.Empty(_done);
     }
@@ -224,7 +224,7 @@ public sealed class ConsensusActorTests : ActorTests
         var store = new RecordingStore(validators.Genesis.ChainId, _done.Add);
         var actor = ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(0, store, validators) with { Crypto = crypto, Verifier = verifier }));
         for (var i = 1; i <= 3; i++)
-            actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([TestValidators.Segment(7, i, [1])], PassedOn: false)));
+            actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([TestValidators.Batch(7, i, [1])], IsForwarded: false)));
 
         var commits = _done.Where(what => what.StartsWith("commit", StringComparison.Ordinal) || what.StartsWith("executor", StringComparison.Ordinal)).ToList();
         var heights = Enumerable.Range(1, (int)store.CommittedHeight.Number).ToList();
@@ -253,9 +253,9 @@ public sealed class ConsensusActorTests : ActorTests
         var full = TestValidators.Four.CreateReplica(1, options: new ReplicaOptions { MempoolCommands = 1 });
         var actor = ActorOfAsTestActorRef<ConsensusActor>(ConsensusActor.Props(SetupOf(1, Store()) with { Gateway = gateway, Replica = full }));
         gateway.ExpectMsg<ConsensusReady>();
-        ImmutableArray<CommandSegment> two = [Segment, TestValidators.Segment(7, 2, [4])];
-        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived(two, PassedOn: false)));
-        Assert.Same(two[1], Assert.Single(gateway.ExpectMsg<Effect.RefuseCommands>().Segments));
+        ImmutableArray<CommandBatch> two = [Batch, TestValidators.Batch(7, 2, [4])];
+        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived(two, IsForwarded: false)));
+        Assert.Same(two[1], Assert.Single(gateway.ExpectMsg<Effect.RefuseCommands>().Batches));
         Assert.Equal(1, _counters.RefusedFor(Refusal.OverBound));
     }
 
@@ -275,10 +275,10 @@ public sealed class ConsensusActorTests : ActorTests
         var actor = Start(2, Store());
         actor.Tell(Changed(Proven(1, leader)));
         leader.ExpectMsg<OutboundFrame>();
-        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Segment], PassedOn: false)));
-        var passed = Sent<PassOn>(leader);
+        actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([Batch], IsForwarded: false)));
+        var passed = Sent<Forward>(leader);
         Assert.Equal((OwnTokenFor(1), new ReplicaId(2)), (passed.Token, passed.From));
-        Assert.Equal(Segment.Key, passed.Segments.Single().Key);
+        Assert.Equal(Batch.Key, passed.Batches.Single().Key);
     }
 
     [Fact]
@@ -286,21 +286,21 @@ public sealed class ConsensusActorTests : ActorTests
     {
         var actor = Start(2, Store());
         var (leader, other) = (Peer(1), Peer(0));
-        ConnectAndForward(TestValidators.Segment(7, 1, new byte[1]));
+        ConnectAndForward(TestValidators.Batch(7, 1, new byte[1]));
         actor.Tell(Changed(leader, other with { IsDisconnected = true }));
         var passed = Assert.Single(Frames());
 
-        ConnectAndForward(TestValidators.Segment(8, 1, new byte[1]));
+        ConnectAndForward(TestValidators.Batch(8, 1, new byte[1]));
         actor.Tell(new OperatorRequest.Pause());
         actor.Tell(Changed(leader, other with { IsDisconnected = true }));
         Assert.Empty(Frames());
         actor.Tell(new OperatorRequest.Resume());
         Assert.Equal([passed], Frames());
 
-        void ConnectAndForward(CommandSegment batch)
+        void ConnectAndForward(CommandBatch batch)
         {
             actor.Tell(Changed(leader, other));
-            actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([batch], PassedOn: true) { ForwardedBy = other.Address.Replica }));
+            actor.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([batch], IsForwarded: true) { ForwardedBy = other.Address.Replica }));
             Frames();
         }
     }
@@ -312,7 +312,7 @@ public sealed class ConsensusActorTests : ActorTests
         var peer = Proven(2, Recorder(frame => frames.Add((OutboundFrame)frame)));
         var setup = SetupOf(0, Store());
         var interpreter = new EffectInterpreter(setup, new ReplicaDriver(setup.Replica, default, default), Log, HostRuntime.Default) { Peers = Changed(peer).Peers };
-        var proposal = TestValidators.Four.FirstProposal(TestValidators.Segment(7, 1, new byte[1]));
+        var proposal = TestValidators.Four.FirstProposal(TestValidators.Batch(7, 1, new byte[1]));
         var send = new Effect.Send(peer.Address.Replica, new ForwardedProposal(new ReplicaId(0), proposal));
 
         interpreter.Run(send);

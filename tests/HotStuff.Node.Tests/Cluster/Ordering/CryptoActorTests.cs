@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.TestKit;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 
@@ -187,21 +187,21 @@ public sealed class CryptoActorTests : ActorTests
     {
         var request = new BlockRequest(TokenOf(1), new ReplicaId(1), 1, _block.Id, Height.Genesis, 1000);
         var response = new BlockResponse(TokenOf(2), new ReplicaId(2), 1, [], More: false);
-        var passOn = new PassOn(TokenOf(1), new ReplicaId(1), [Counting.Segment(7, 1)]);
+        var forward = new Forward(TokenOf(1), new ReplicaId(1), [Counting.Batch(7, 1)]);
         Tell(WireEncoder.Encode(request with { Token = TokenOf(2) }));
         Tell(WireEncoder.Encode(response with { Token = 0 }));
-        Tell(WireEncoder.Encode(passOn with { Token = OwnTokenFor(1) }, TestValidators.Limits).Single());
+        Tell(WireEncoder.Encode(forward with { Token = OwnTokenFor(1) }, TestValidators.Limits).Single());
         Nothing();
         Assert.Equal(3, _counters.UnprovenMessages);
 
         Tell(WireEncoder.Encode(request));
         Tell(WireEncoder.Encode(response));
-        Tell(WireEncoder.Encode(passOn, TestValidators.Limits).Single());
+        Tell(WireEncoder.Encode(forward, TestValidators.Limits).Single());
         Assert.Equal(request, _sync.ExpectMsg<BlockRequest>());
         Assert.Equal(1, _sync.ExpectMsg<BlockResponse>().Request);
         var arrived = _consensus.ExpectMsg<ClientEvent>().Event;
-        Assert.True(arrived.PassedOn);
-        Assert.Equal(Counting.Segment(7, 1).Key, arrived.Segments.Single().Key);
+        Assert.True(arrived.IsForwarded);
+        Assert.Equal(Counting.Batch(7, 1).Key, arrived.Batches.Single().Key);
     }
 
     [Fact]
@@ -214,13 +214,13 @@ public sealed class CryptoActorTests : ActorTests
         var actor = ActorOfAsTestActorRef<CryptoActor>(Props());
         Introduce(actor);
 
-        actor.Tell(WireEncoder.Encode(new PassOn(TokenOf(1), new ReplicaId(1), [forged, good]), genesis.Limits).Single().Received());
+        actor.Tell(WireEncoder.Encode(new Forward(TokenOf(1), new ReplicaId(1), [forged, good]), genesis.Limits).Single().Received());
 
-        Assert.Equal(good.Key, _consensus.ExpectMsg<ClientEvent>().Event.Segments.Single().Key);
+        Assert.Equal(good.Key, _consensus.ExpectMsg<ClientEvent>().Event.Batches.Single().Key);
         Assert.Equal(1, _counters.RefusedFor(Refusal.UnsignedCommands));
 
-        CommandSegment Signed(ClientSigner client, long first) =>
-            CommandSegment.Create(genesis.ChainId, client, first, new Height(100), [new byte[] { 1 }]);
+        CommandBatch Signed(ClientSigner client, long first) =>
+            CommandBatch.Create(genesis.ChainId, client, first, new Height(100), [new byte[] { 1 }]);
     }
 
     [Fact]
@@ -284,7 +284,7 @@ public sealed class CryptoActorTests : ActorTests
     public void A_replayed_message_uses_the_share_of_its_connection_and_not_that_of_its_signer()
     {
         var (source, replayed) = (new RecordedSource { Peer = new ReplicaId(2) }, WireEncoder.Encode(Validators.FirstProposal()));
-        var forward = WireEncoder.Encode(new PassOn(TokenOf(2), new ReplicaId(2), [Counting.Segment(7, 1)]), TestValidators.Limits).Single();
+        var forward = WireEncoder.Encode(new Forward(TokenOf(2), new ReplicaId(2), [Counting.Batch(7, 1)]), TestValidators.Limits).Single();
         _actor.Tell(new InboundFrame(replayed.Manifest, replayed.Bytes) { Source = source });
         _actor.Tell(new InboundFrame(forward.Manifest, forward.Bytes) { Source = source });
 
@@ -372,7 +372,7 @@ public sealed class CryptoActorTests : ActorTests
         using var client = ClientSigner.Create(genesis.ChainId, Height.Genesis);
         using var elsewhere = ClientSigner.Create(Samples.Chain, Height.Genesis);
         var batches = Enumerable.Range(1, 1000)
-            .Select(first => CommandSegment.Create(genesis.ChainId, first < 1000 ? client : elsewhere, first, new Height(100), [new byte[1]]));
+            .Select(first => CommandBatch.Create(genesis.ChainId, first < 1000 ? client : elsewhere, first, new Height(100), [new byte[1]]));
         var shares = new ShareCache();
         var verifier = new MessageVerifier(genesis.Committee, genesis.CreateScheme(shares), new IdentityKeys(genesis), shares, new ClientKeys());
         var actor = Sys.ActorOf(CryptoActor.Props(Setup() with { Decoder = new WireDecoder(genesis.Committee, DefaultLimits), Verifier = verifier }));
@@ -449,8 +449,8 @@ public sealed class CryptoActorTests : ActorTests
         var actor = ActorOfAsTestActorRef<CryptoActor>(CryptoActor.Props(Setup() with { Time = time, Accounts = accounts }));
         Introduce(actor);
         var frame = usesLane
-            ? WireEncoder.Encode(peer, new LaneBatch(1, Counting.Segment(7, 1)))(TokenOf(1))
-            : WireEncoder.Encode(new PassOn(TokenOf(1), peer, [Counting.Segment(7, 1)]), TestValidators.Limits).Single();
+            ? WireEncoder.Encode(peer, new LaneBatch(1, Counting.Batch(7, 1)))(TokenOf(1))
+            : WireEncoder.Encode(new Forward(TokenOf(1), peer, [Counting.Batch(7, 1)]), TestValidators.Limits).Single();
         actor.Tell(frame.Received());
         _consensus.ExpectMsg<object>();
 
@@ -487,11 +487,11 @@ public sealed class CryptoActorTests : ActorTests
     {
         var chain = Validators.Genesis.ChainId;
         using var client = ClientSigner.Create(chain, Height.Genesis);
-        CommandSegment[] batches =
-            [.. Enumerable.Range(1, count).Select(first => CommandSegment.Create(chain, client, first, new Height(100), [new byte[1]]))];
+        CommandBatch[] batches =
+            [.. Enumerable.Range(1, count).Select(first => CommandBatch.Create(chain, client, first, new Height(100), [new byte[1]]))];
         var frame = kind switch
         {
-            MessageWithBatches.Forward => WireEncoder.Encode(new PassOn(TokenOf(2), new ReplicaId(2), [.. batches]), DefaultLimits).Single(),
+            MessageWithBatches.Forward => WireEncoder.Encode(new Forward(TokenOf(2), new ReplicaId(2), [.. batches]), DefaultLimits).Single(),
             MessageWithBatches.Proposal => WireEncoder.Encode(Validators.FirstProposal(batches)),
             _ => Encoded(new ForwardedProposal(new ReplicaId(2), Validators.FirstProposal(batches))),
         };
@@ -500,8 +500,8 @@ public sealed class CryptoActorTests : ActorTests
 
     private int BatchesInNextEvent() => _consensus.ExpectMsg<object>(Eventually.Deadline) switch
     {
-        ClientEvent forward => forward.Event.Segments.Length,
-        PeerEvent { Event: ReplicaEvent.ProposalReceived proposal } => proposal.Proposal.Value.Block.Segments.Count,
+        ClientEvent forward => forward.Event.Batches.Length,
+        PeerEvent { Event: ReplicaEvent.ProposalReceived proposal } => proposal.Proposal.Value.Block.Batches.Count,
         _ => 0,
     };
 

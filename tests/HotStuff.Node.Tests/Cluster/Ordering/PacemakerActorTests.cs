@@ -42,7 +42,7 @@ public sealed class PacemakerActorTests : ActorTests
         Start(TimerKind.View, view: 5, after: 100);
         var fetch = Start(TimerKind.Fetch, view: 4, after: 100);
         _actor.Tell(new Effect.StopTimer(TimerKind.View));
-        _actor.Tell(new Effect.StopTimer(TimerKind.PassOn));
+        _actor.Tell(new Effect.StopTimer(TimerKind.Forward));
         Clock.Advance(Ms(100));
         Assert.Equal(fetch, ExpectMsg<ReplicaEvent.TimerFired>().Timer);
         ExpectNoMsg(TimeSpan.Zero);

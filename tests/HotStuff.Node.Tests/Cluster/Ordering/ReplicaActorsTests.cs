@@ -31,9 +31,9 @@ public sealed class ReplicaActorsTests : ClusterScenarios
         // The real client never sends overlapping batches, so these go straight to the consensus actors.
         foreach (var (gateway, first) in new[] { (0, 1), (1, 1), (1, 1), (2, 1), (3, 1), (2, 2) })
         {
-            var batch = CommandSegment.Create(chain, client, first, new Height(100), [Counting.Increment, Counting.Increment, Counting.Increment]);
+            var batch = CommandBatch.Create(chain, client, first, new Height(100), [Counting.Increment, Counting.Increment, Counting.Increment]);
             ((IOperatedNode)Cluster.Find(gateway).Node.Node!).ConsensusSystem.ActorSelection("/user/consensus")
-                .Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([batch], PassedOn: false)), ActorRefs.NoSender);
+                .Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([batch], IsForwarded: false)), ActorRefs.NoSender);
             Cluster.Advance(Moment);
         }
 

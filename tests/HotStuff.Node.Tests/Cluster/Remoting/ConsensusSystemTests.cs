@@ -74,12 +74,12 @@ public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
     public async Task The_largest_block_fits_a_frame()
     {
         var (a, b) = (Start(0), Start(1));
-        var command = new byte[Samples.Limits.MaxBlockBytes - Samples.Limits.SegmentOverhead - 2];
+        var command = new byte[Samples.Limits.MaxBlockBytes - Samples.Limits.BatchOverhead - 2];
         var longest = new Signature(new byte[Signature.MaxSize]);
-        var segment = Formats.Default.CreateSegment(new ClientId(1), 1, [command]);
+        var batch = Formats.Default.CreateBatch(new ClientId(1), 1, [command]);
         var justify = Samples.Qc with { Signature = longest };
-        var suspensions = Enumerable.Repeat(new Suspension(new ReplicaId(1), new View(99), 2), byte.MaxValue).ToImmutableArray();
-        var block = Formats.Default.CreateBlock(Samples.Chain, Epoch.Genesis, new View(8), new Height(5), new ReplicaId(0), justify, [segment], suspensions);
+        var exclusions = Enumerable.Repeat(new Exclusion(new ReplicaId(1), new View(99), 2), byte.MaxValue).ToImmutableArray();
+        var block = Formats.Default.CreateBlock(Samples.Chain, Epoch.Genesis, new View(8), new Height(5), new ReplicaId(0), justify, [batch], exclusions);
         Assert.Equal(Samples.Limits.MaxBlockBytes + Block.MaxOverheadOf(Samples.Limits), block.Encoded.Length);
         var frame = WireEncoder.Encode(new Proposal(block, Samples.Tc with { Signature = longest }, longest));
         a.Send(b, frame);

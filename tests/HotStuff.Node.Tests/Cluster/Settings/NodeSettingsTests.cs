@@ -38,7 +38,7 @@ public sealed class NodeSettingsTests : IDisposable
         Assert.Equal(pacemaker, settings.Pacemaker);
         Assert.Equal(Durability.Fsync, settings.Durability);
         Assert.Equal(new BoundsSettings(200_000, 64 << 20, 1024), settings.Bounds);
-        Assert.Equal((int.MaxValue, int.MaxValue), (settings.Batch.MaxCommands, settings.Batch.MaxBytes));
+        Assert.Equal((int.MaxValue, int.MaxValue), (settings.Block.MaxCommands, settings.Block.MaxBytes));
         Assert.Null(settings.Consensus.Host);
         Assert.True(settings.Ops.Enabled);
         Assert.Empty(settings.Ops.Seeds);

@@ -8,8 +8,8 @@ internal static class Counting
 {
     public static readonly byte[] Increment = KeyValueCommand.Increment("n"u8, 1);
 
-    public static CommandSegment Segment(ulong client, long first, int count = 1) =>
-        TestValidators.Segment(client, first, [.. Enumerable.Repeat(Increment, count)]);
+    public static CommandBatch Batch(ulong client, long first, int count = 1) =>
+        TestValidators.Batch(client, first, [.. Enumerable.Repeat(Increment, count)]);
 
     public static long Sum(CommandResult result)
     {
@@ -17,8 +17,8 @@ internal static class Counting
         return long.Parse(KeyValueResult.TryRead(result.Result)!.Value.Span, CultureInfo.InvariantCulture);
     }
 
-    /// <summary>The sums that the commands of some segments returned, in order.</summary>
-    public static IReadOnlyList<long> Sums(IEnumerable<SegmentResults> executed)
+    /// <summary>The sums that the commands of some batches returned, in order.</summary>
+    public static IReadOnlyList<long> Sums(IEnumerable<BatchResults> executed)
     {
         var sums = new List<long>();
         foreach (var results in executed)

@@ -63,15 +63,15 @@ internal sealed class TestValidators
 
     /// <summary>A block of a view's leader. Its time is fixed by default, so that its id is the same in every run.</summary>
     public Block CreateBlock(
-        long view, long height, QuorumCertificate justify, CommandSegment[] segments, DateTimeOffset? time = null, Epoch epoch = default) =>
+        long view, long height, QuorumCertificate justify, CommandBatch[] batches, DateTimeOffset? time = null, Epoch epoch = default) =>
         Block.Create(
             Chain, epoch, new View(view), new Height(height), time ?? DateTimeOffset.UnixEpoch,
-            new RoundRobin(Genesis.Committee).LeaderOf(new View(view)), justify, segments, [], Limits.BatchDigests);
+            new RoundRobin(Genesis.Committee).LeaderOf(new View(view)), justify, batches, [], Limits.BatchDigests);
 
-    public Proposal FirstProposal(params CommandSegment[] segments)
+    public Proposal FirstProposal(params CommandBatch[] batches)
     {
         // A replica votes for commands only in a recent block.
-        var block = CreateBlock(view: 1, height: 1, Block.GenesisCertificate(Chain), segments, segments is [] ? null : DateTimeOffset.UtcNow);
+        var block = CreateBlock(view: 1, height: 1, Block.GenesisCertificate(Chain), batches, batches is [] ? null : DateTimeOffset.UtcNow);
         return new Proposal(block, null, Signers[1].Sign(SignedBytes.Proposal(Chain, block.Epoch, block.View, block.Id)));
     }
 
@@ -81,14 +81,14 @@ internal sealed class TestValidators
             .Certificate!.Value;
 
     /// <summary>Blocks at heights 1, 2, ... in consecutive views, oldest first. Their certificates have no valid signatures.</summary>
-    public IReadOnlyList<Block> Blocks(int count, Func<int, CommandSegment[]>? segments = null)
+    public IReadOnlyList<Block> Blocks(int count, Func<int, CommandBatch[]>? batches = null)
     {
         var blocks = new List<Block>();
         var parent = Block.Genesis(Chain);
         for (var height = 1; height <= count; height++)
         {
             var justify = new QuorumCertificate(StatementOf(parent), Samples.Bytes(1));
-            parent = CreateBlock(view: height, height, justify, segments?.Invoke(height) ?? []);
+            parent = CreateBlock(view: height, height, justify, batches?.Invoke(height) ?? []);
             blocks.Add(parent);
         }
 
@@ -101,8 +101,8 @@ internal sealed class TestValidators
 
     public static ClientId IdOf(ulong client) => Session(client).Client;
 
-    public static CommandSegment Segment(ulong client, long first, params byte[][] commands) =>
-        CommandSegment.Create(Four.Chain, Session(client), first, new Height(20_000), [.. commands.Select(command => (ReadOnlyMemory<byte>)command)]);
+    public static CommandBatch Batch(ulong client, long first, params byte[][] commands) =>
+        CommandBatch.Create(Four.Chain, Session(client), first, new Height(20_000), [.. commands.Select(command => (ReadOnlyMemory<byte>)command)]);
 
     private static VoteStatement StatementOf(Block block) => new(Epoch.Genesis, block.View, block.Id, Phase.Generic);
 }

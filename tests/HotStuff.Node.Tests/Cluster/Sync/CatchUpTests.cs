@@ -277,7 +277,7 @@ public sealed class CatchUpTests : ActorTests
         for (var height = 1; height <= count; height++)
         {
             var justify = height == 1 ? Block.GenesisCertificate(Validators.Genesis.ChainId) : Validators.Certify(parent);
-            chain.Add(parent = Validators.CreateBlock(view: height, height, justify, [Counting.Segment(7, height)]));
+            chain.Add(parent = Validators.CreateBlock(view: height, height, justify, [Counting.Batch(7, height)]));
         }
 
         return chain.ToImmutable();

@@ -166,7 +166,7 @@ public sealed class PeerSharesTests : Akka.TestKit.Xunit2.TestKit
 
     private static RecordedSource From(int peer) => new() { Peer = new ReplicaId(peer) };
 
-    private static ClientEvent Commands() => new(new ReplicaEvent.CommandsArrived([], PassedOn: false));
+    private static ClientEvent Commands() => new(new ReplicaEvent.CommandsArrived([], IsForwarded: false));
 
     private void Send(RecordedSource source, string label, int bytes = 0, int times = 1)
     {

@@ -11,7 +11,7 @@ public sealed class PayloadTests
 {
     private static readonly ProtocolLimits Released = Samples.Limits with { BatchDigests = false };
     private static readonly ProtocolLimits Limits = Samples.Limits;
-    private static readonly CommandSegment[] Batches = [Signed(1, 500), Signed(3, 20)];
+    private static readonly CommandBatch[] Batches = [Signed(1, 500), Signed(3, 20)];
 
     [Fact]
     public void The_payload_digest_of_version_3_is_that_of_each_header_and_proof_with_the_digest_of_its_body()
@@ -58,7 +58,7 @@ public sealed class PayloadTests
 
         Assert.Equal((block.Id, block.Encoded.Length), (assembled.Id, assembled.Size));
         Assert.Equal(block.Encoded.ToArray(), assembled.Encoded.ToArray());
-        Assert.Same(Batches[0], assembled.Segments[0]);
+        Assert.Same(Batches[0], assembled.Batches[0]);
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class PayloadTests
         Assert.Null(Block.TryAssemble(Samples.Chain, Limits with { MaxBlockCommands = 3 }, block.Head, Batches));
         Assert.Null(Block.TryAssemble(Samples.Chain, Limits with { MaxBlockBytes = 1024 }, block.Head, Batches));
         Assert.Null(Block.TryAssemble(Samples.Chain, Limits with { MaxCommandBytes = 499 }, block.Head, Batches));
-        var unsigned = Samples.UnsignedBlock.Segments[0];
+        var unsigned = Samples.UnsignedBlock.Batches[0];
         Assert.Null(Block.TryAssemble(Samples.Chain, Limits, BlockOf([unsigned]).Head, [unsigned]));
     }
 
@@ -82,24 +82,24 @@ public sealed class PayloadTests
     public void Batches_from_the_proposer_keep_none_of_its_messages_in_memory()
     {
         var block = BlockOf(Batches);
-        var slices = Block.TryDecode(Samples.Chain, Limits, block.Encoded)!.Segments;
+        var slices = Block.TryDecode(Samples.Chain, Limits, block.Encoded)!.Batches;
         var proposal = new CompactProposal(block.Head, [new LaneUse(0, 1, 0)], [BatchPlace.Whole, new BatchPlace(0, 0)], [slices[0]]);
         var unfinished = UnfinishedProposal.TryCreate(Samples.Committee, Limits, new ReplicaId(0), proposal, TimeSpan.Zero)!;
 
         unfinished.Take(new Parts(block.Id, [1], [slices[1]]));
 
-        var batches = unfinished.Finish().TryDecode(Samples.Chain, Limits)!.Segments;
+        var batches = unfinished.Finish().TryDecode(Samples.Chain, Limits)!.Batches;
         Assert.All(batches, batch => Assert.Equal(batch.Encoded.Length, ArrayOf(batch).Length));
     }
 
     [Fact]
     public void A_forwarded_batch_keeps_no_other_one_in_memory()
     {
-        var frame = Assert.Single(WireEncoder.Encode(new PassOn(0x77, new ReplicaId(1), [.. Batches]), Limits));
+        var frame = Assert.Single(WireEncoder.Encode(new Forward(0x77, new ReplicaId(1), [.. Batches]), Limits));
 
-        var forward = Assert.IsType<PassOn>(new WireDecoder(Samples.Committee, Limits).Decode(frame.Received(), out _));
+        var forward = Assert.IsType<Forward>(new WireDecoder(Samples.Committee, Limits).Decode(frame.Received(), out _));
 
-        Assert.Equal(Batches.Select(batch => batch.Encoded.Length), forward.Segments.Select(batch => ArrayOf(batch).Length));
+        Assert.Equal(Batches.Select(batch => batch.Encoded.Length), forward.Batches.Select(batch => ArrayOf(batch).Length));
     }
 
     [Theory]
@@ -114,8 +114,8 @@ public sealed class PayloadTests
 
         var batch = Assert.IsType<LaneBatch>(frame.Message);
         Assert.Equal((new ReplicaId(1), 0x77, 7), (frame.From, (int)frame.LinkToken!, batch.Number));
-        Assert.Equal(Batches[0].Encoded.ToArray(), batch.Segment.Encoded.ToArray());
-        Assert.Equal(keeps, ArrayOf(batch.Segment) == buffer);
+        Assert.Equal(Batches[0].Encoded.ToArray(), batch.Batch.Encoded.ToArray());
+        Assert.Equal(keeps, ArrayOf(batch.Batch) == buffer);
     }
 
     [Fact]
@@ -135,14 +135,14 @@ public sealed class PayloadTests
     private static PeerMessage? Decode(ReadOnlyMemory<byte> frame) =>
         new WireDecoder(Samples.Committee, Limits).Decode(new InboundFrame(Manifests.Spread, frame), out _);
 
-    private static byte[] ArrayOf(CommandSegment batch) => MemoryMarshal.TryGetArray(batch.Encoded, out var part) ? part.Array! : [];
+    private static byte[] ArrayOf(CommandBatch batch) => MemoryMarshal.TryGetArray(batch.Encoded, out var part) ? part.Array! : [];
 
-    private static Block BlockOf(CommandSegment[] batches, bool batchDigests = true) => Block.Create(
+    private static Block BlockOf(CommandBatch[] batches, bool batchDigests = true) => Block.Create(
         Samples.Chain, Epoch.Genesis, new View(8), new Height(5), DateTimeOffset.UnixEpoch, default, Samples.Qc, batches, [], batchDigests);
 
-    private static CommandSegment Signed(long firstSequence, int commandBytes)
+    private static CommandBatch Signed(long firstSequence, int commandBytes)
     {
         using var client = ClientSigner.Create(Samples.Chain, Height.Genesis);
-        return CommandSegment.Create(Samples.Chain, client, firstSequence, new Height(9), [new byte[commandBytes], new byte[commandBytes]]);
+        return CommandBatch.Create(Samples.Chain, client, firstSequence, new Height(9), [new byte[commandBytes], new byte[commandBytes]]);
     }
 }

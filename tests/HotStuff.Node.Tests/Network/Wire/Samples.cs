@@ -22,7 +22,7 @@ internal static class Samples
     public static readonly Vote Vote = new(VoteStatement, new SignatureShare(new ReplicaId(2), Bytes(6)));
 
     public static readonly Block Block = BlockIn(Formats.Default);
-    public static readonly CommandSegment Segment = Block.Segments[0];
+    public static readonly CommandBatch Batch = Block.Batches[0];
 
     /// <summary>The block of the golden bytes, in the oldest formats. Messages that only name a block name this one.</summary>
     public static readonly Block UnsignedBlock = BlockIn(Formats.Unsigned);
@@ -71,7 +71,7 @@ internal static class Samples
 
     public static readonly BlockRequest BlockRequest = new(0x44, new ReplicaId(3), 77, UnsignedBlock.Id, new Height(2), 1000);
     public static readonly BlockResponse BlockResponse = new(0x55, new ReplicaId(0), 77, [new Unverified<Block>(Block)], More: true, new Unverified<CheckpointCertificate>(Checkpoint));
-    public static readonly PassOn PassOn = new(0x66, new ReplicaId(2), [Segment, Segment]);
+    public static readonly Forward Forward = new(0x66, new ReplicaId(2), [Batch, Batch]);
 
     public static readonly ViewStatus Status = new(
         new View(7),
@@ -90,7 +90,7 @@ internal static class Samples
         WireEncoder.Encode(new ForwardedProposal(new ReplicaId(2), new Proposal(block, Tc, Bytes(13))), 0x89),
         WireEncoder.Encode(Status, 0x8a),
         WireEncoder.Encode(new NextView(new ReplicaId(1), Qc, Tc)),
-        .. WireEncoder.Encode(PassOn with { Segments = [.. block.Segments, .. block.Segments] }, Limits),
+        .. WireEncoder.Encode(Forward with { Batches = [.. block.Batches, .. block.Batches] }, Limits),
         WireEncoder.Encode(BlockRequest),
         WireEncoder.Encode(BlockResponse with { Blocks = [new Unverified<Block>(block)] }),
         WireEncoder.Encode(RangeRequest),
@@ -124,7 +124,7 @@ internal static class Samples
         CheckpointNotice notice => WireEncoder.Encode(notice),
         SnapshotRequest request => WireEncoder.Encode(request),
         SnapshotResponse response => WireEncoder.Encode(response),
-        PassOn passOn => WireEncoder.Encode(passOn, Limits).Single(),
+        Forward forward => WireEncoder.Encode(forward, Limits).Single(),
         BlockRequest request => WireEncoder.Encode(request),
         BlockResponse response => WireEncoder.Encode(response),
         Hello hello => WireEncoder.Encode(hello),
@@ -134,7 +134,7 @@ internal static class Samples
 
     private static Block BlockIn(Formats formats)
     {
-        var segment = formats.CreateSegment(new ClientId(0x0102030405060708), 9, [new byte[] { 10, 11 }, new byte[] { 12 }]);
-        return formats.CreateBlock(Chain, Epoch.Genesis, new View(8), new Height(5), new ReplicaId(0), Qc, [segment]);
+        var batch = formats.CreateBatch(new ClientId(0x0102030405060708), 9, [new byte[] { 10, 11 }, new byte[] { 12 }]);
+        return formats.CreateBlock(Chain, Epoch.Genesis, new View(8), new Height(5), new ReplicaId(0), Qc, [batch]);
     }
 }

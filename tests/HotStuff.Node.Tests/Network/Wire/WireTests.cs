@@ -25,15 +25,15 @@ public sealed class WireTests
 
     private static readonly Gen<Vote> Votes = Gen.Select(VoteStatements, Shares, (said, share) => new Vote(said, share));
 
-    private static readonly Gen<CommandSegment> Segments = Gen.Select(
+    private static readonly Gen<CommandBatch> Batches = Gen.Select(
         Gen.ULong,
         Gen.Long[1, 1_000_000],
         Gen.Byte.Array[0, 20].Array[1, 5],
-        (client, first, commands) => Formats.Default.CreateSegment(new ClientId(client), first, [.. commands.Select(c => new ReadOnlyMemory<byte>(c))]));
+        (client, first, commands) => Formats.Default.CreateBatch(new ClientId(client), first, [.. commands.Select(c => new ReadOnlyMemory<byte>(c))]));
 
     private static readonly Gen<Block> Blocks = Gen.Select(
-        Views, Replicas, Qcs, Segments.Array[0, 4],
-        (view, proposer, justify, segments) => Formats.Default.CreateBlock(Samples.Chain, Epoch.Genesis, view, new Height(3), proposer, justify, segments));
+        Views, Replicas, Qcs, Batches.Array[0, 4],
+        (view, proposer, justify, batches) => Formats.Default.CreateBlock(Samples.Chain, Epoch.Genesis, view, new Height(3), proposer, justify, batches));
 
     private static readonly Gen<ConsensusMessage> Messages = Gen.OneOf(
         Gen.Select(Blocks, Tcs, Signatures, (block, tc, signature) => (ConsensusMessage)new Proposal(block, tc, signature)),
@@ -78,8 +78,8 @@ public sealed class WireTests
         var response = Assert.IsType<BlockResponse>(Samples.Decode(WireEncoder.Encode(Samples.BlockResponse)));
         Assert.Equal((Samples.BlockResponse.Token, 77L, true), (response.Token, response.Request, response.More));
         Assert.Equal(Samples.Block.Id, Assert.Single(response.Blocks).Value.Id);
-        var passOn = Assert.IsType<PassOn>(Samples.Decode(WireEncoder.Encode(Samples.PassOn, Samples.Limits).Single()));
-        Assert.Equal([Samples.Segment.Key, Samples.Segment.Key], passOn.Segments.Select(segment => segment.Key));
+        var forward = Assert.IsType<Forward>(Samples.Decode(WireEncoder.Encode(Samples.Forward, Samples.Limits).Single()));
+        Assert.Equal([Samples.Batch.Key, Samples.Batch.Key], forward.Batches.Select(batch => batch.Key));
     }
 
     [Fact]
@@ -124,7 +124,7 @@ public sealed class WireTests
 
         var block = Assert.IsType<Proposal>(Assert.IsType<ProtocolMessage>(message).Message).Block;
         Assert.Equal(Samples.Block.Id, block.Id);
-        Assert.True(MemoryMarshal.TryGetArray(block.Segments[0].Encoded, out var kept));
+        Assert.True(MemoryMarshal.TryGetArray(block.Batches[0].Encoded, out var kept));
         Assert.Equal(keeps, kept.Array == buffer);
     }
 
@@ -191,18 +191,18 @@ public sealed class WireTests
     public void Commands_to_pass_on_are_cut_into_frames_that_a_peer_accepts()
     {
         var commands = Enumerable.Repeat(new ReadOnlyMemory<byte>(new byte[50]), 10).ToList();
-        var segments = Enumerable.Range(0, 30).Select(i => Formats.Default.CreateSegment(new ClientId(1), 1 + (10 * i), commands));
-        var passOn = Samples.PassOn with { Segments = [.. segments] };
-        var decoded = WireEncoder.Encode(passOn, Samples.Limits).Select(frame => Assert.IsType<PassOn>(Samples.Decode(frame))).ToList();
+        var batches = Enumerable.Range(0, 30).Select(i => Formats.Default.CreateBatch(new ClientId(1), 1 + (10 * i), commands));
+        var forward = Samples.Forward with { Batches = [.. batches] };
+        var decoded = WireEncoder.Encode(forward, Samples.Limits).Select(frame => Assert.IsType<Forward>(Samples.Decode(frame))).ToList();
         Assert.True(decoded.Count > 1);
-        Assert.Equal(passOn.Segments.Select(segment => segment.Key), decoded.SelectMany(part => part.Segments).Select(segment => segment.Key));
+        Assert.Equal(forward.Batches.Select(batch => batch.Key), decoded.SelectMany(part => part.Batches).Select(batch => batch.Key));
     }
 
     [Fact]
     public void More_commands_than_a_block_holds_are_refused()
     {
-        var segments = Formats.Default.CreateSegment(new ClientId(1), 1, [.. Enumerable.Repeat(ReadOnlyMemory<byte>.Empty, Samples.Limits.MaxBlockCommands + 1)]);
-        Assert.Equal(Refusal.BadPayload, RefusalOf(WireEncoder.Encode(Samples.PassOn with { Segments = [segments] }, Samples.Limits).Single()));
+        var batches = Formats.Default.CreateBatch(new ClientId(1), 1, [.. Enumerable.Repeat(ReadOnlyMemory<byte>.Empty, Samples.Limits.MaxBlockCommands + 1)]);
+        Assert.Equal(Refusal.BadPayload, RefusalOf(WireEncoder.Encode(Samples.Forward with { Batches = [batches] }, Samples.Limits).Single()));
     }
 
     [Fact]
@@ -211,13 +211,13 @@ public sealed class WireTests
         var large = Samples.Limits with { MaxCommandBytes = 600 };
         var decoder = new WireDecoder(
             Samples.Chain, Samples.Committee.Contains, epoch => epoch == Epoch.Genesis ? Samples.Limits : large, large);
-        var segment = Formats.Default.CreateSegment(new ClientId(1), 1, [new byte[600]]);
+        var batch = Formats.Default.CreateBatch(new ClientId(1), 1, [new byte[600]]);
         var blocks = new[] { 0, 1 }.Select(epoch =>
-            Formats.Default.CreateBlock(Samples.Chain, new Epoch(epoch), new View(8), new Height(3), new ReplicaId(0), Samples.Qc, [segment]));
+            Formats.Default.CreateBlock(Samples.Chain, new Epoch(epoch), new View(8), new Height(3), new ReplicaId(0), Samples.Qc, [batch]));
 
         var proposals = blocks.Select(block => WireEncoder.Encode(new Proposal(block, null, Samples.Bytes(1))));
         Assert.Equal([false, true], proposals.Select(frame => IsRead(decoder, frame)));
-        Assert.True(IsRead(decoder, WireEncoder.Encode(Samples.PassOn with { Segments = [segment] }, Samples.Limits).Single()));
+        Assert.True(IsRead(decoder, WireEncoder.Encode(Samples.Forward with { Batches = [batch] }, Samples.Limits).Single()));
     }
 
     private static bool IsRead(WireDecoder decoder, OutboundFrame frame) =>

@@ -58,14 +58,14 @@ internal sealed class ClubChain
     /// <summary>Executes one block, and describes the response to its first command.</summary>
     public string Run(params ReadOnlyMemory<byte>[] commands)
     {
-        var batch = CommandSegment.Create(new ClientId(1), _sequence + 1, commands);
+        var batch = CommandBatch.Create(new ClientId(1), _sequence + 1, commands);
         _sequence += commands.Length;
         var first = Execute(batch)[0].GetEnumerator();
         first.MoveNext();
         return Envelope.DescribeAnswer(commands[0].Span, first.Current.Result.Span);
     }
 
-    public IReadOnlyList<SegmentResults> Execute(params CommandSegment[] batches)
+    public IReadOnlyList<BatchResults> Execute(params CommandBatch[] batches)
     {
         var (epoch, height) = (new Epoch(_epochs.Count - 1), State.Height.Next);
         var parent = new QuorumCertificate(new VoteStatement(epoch, default, default, Phase.Generic), new Signature(new byte[] { 1 }));

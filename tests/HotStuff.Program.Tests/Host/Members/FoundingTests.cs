@@ -251,7 +251,7 @@ public sealed class FoundingTests : IDisposable
         Assert.Contains("warning: beta loses its authority and its replica r4", EpochReview.Changes(replaced.Terms, removed.Terms));
 
         static EpochConfiguration Draft(EpochConfiguration current, MemberDraft draft) => NextEpoch.DraftWithObservers(
-            current, [], draft.AddTo(new MemberChanges(), current).Make(current).Keys!.Validators,
+            current, [], draft.AddTo(new ValidatorChanges(), current).Make(current).Keys!.Validators,
             limits: draft.AddTo(current.Limits, current), owners: draft.AddTo(new OwnerChanges())).Configuration;
     }
 
@@ -282,14 +282,14 @@ public sealed class FoundingTests : IDisposable
         var owners = new MemberDraft([omega], [beta]);
         var file = _owners.FileOf("omega", "epoch-1.json");
 
-        var drafted = owners.AddTo(new MemberChanges(), current).Make(current);
+        var drafted = owners.AddTo(new ValidatorChanges(), current).Make(current);
         NextEpoch.DraftWithObservers(
             current, [], drafted.Keys!.Validators, limits: owners.AddTo(current.Limits, current), owners: owners.AddTo(new OwnerChanges())).Save(file);
         (await _owners.CheckAsync("omega", file)).Succeeded();
 
         var next = NextEpoch.Load(file).Configuration;
         Assert.Empty(drafted.Keys.Keys);
-        Assert.Equal([0, 2, 3, 4], next.Committee.Members.Select(replica => replica.Index));
+        Assert.Equal([0, 2, 3, 4], next.Committee.Validators.Select(replica => replica.Index));
         Assert.Contains(omega.Authority!, next.Limits.Authorities!.Keys);
         Assert.DoesNotContain(beta.Authority!, next.Limits.Authorities.Keys);
         ReplicaKeyFile.Load(_owners.FileOf("omega", "replica-4.key"), next).Dispose();

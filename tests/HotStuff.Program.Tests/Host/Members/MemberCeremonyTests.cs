@@ -69,7 +69,7 @@ public sealed class MemberCeremonyTests : IDisposable
     {
         await _owners.CreateAsync("omega", null, "--signatures", "bls");
         var joining = new MemberDraft([Member.Load(_owners.MemberFileOf("omega"))], []);
-        var drafted = joining.AddTo(new MemberChanges(), current).Make(current);
+        var drafted = joining.AddTo(new ValidatorChanges(), current).Make(current);
         var draft = NextEpoch.DraftWithObservers(
             current, [], drafted.Keys!.Validators, commitments: drafted.Keys.Commitments, owners: joining.AddTo(new OwnerChanges()));
         foreach (var name in Owners.Names.Append("omega"))

@@ -41,7 +41,7 @@ public sealed class ObservingMemberTests : IDisposable
 
     private static NextEpoch Draft(EpochConfiguration current, MemberDraft owners)
     {
-        var drafted = owners.AddTo(new MemberChanges { AddsObservers = owners.JoinAsObservers }, current).Make(current);
+        var drafted = owners.AddTo(new ValidatorChanges { AddsObservers = owners.JoinAsObservers }, current).Make(current);
         return NextEpoch.DraftWithObservers(
             current, drafted.Observers, drafted.Keys?.Validators, limits: owners.AddTo(current.Limits, current), commitments: drafted.Keys?.Commitments);
     }

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using HotStuff.Cluster.Clients;
+using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 
 namespace HotStuff.Cluster;
@@ -119,8 +119,8 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
             case Effect.Broadcast broadcast:
                 Broadcast(broadcast);
                 break;
-            case Effect.PassOn passOn:
-                Forward(passOn);
+            case Effect.Forward forward:
+                SendForward(forward);
                 break;
             case Effect.CombineVotes or Effect.CombineComplaints or Effect.CombineEnds:
                 Combine(effect);
@@ -236,12 +236,12 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
     /// <summary>
     /// Forwards commands on this thread, so that a few commands can go out ahead of the vote that lets the next leader propose.
     /// </summary>
-    private void Forward(Effect.PassOn passOn)
+    private void SendForward(Effect.Forward forward)
     {
-        if (RecipientOf(passOn.To) is not { } peer)
+        if (RecipientOf(forward.To) is not { } peer)
             return;
-        foreach (var frame in WireEncoder.Encode(new PassOn(peer.Own, setup.Replica.Self, passOn.Segments), setup.Replica.Limits))
-            peer.Target.Tell(passOn.IsObsolete is { } isObsolete ? frame.InLane(isObsolete) : frame, ActorRefs.NoSender);
+        foreach (var frame in WireEncoder.Encode(new Forward(peer.Own, setup.Replica.Self, forward.Batches), setup.Replica.Limits))
+            peer.Target.Tell(forward.IsObsolete is { } isObsolete ? frame.InLane(isObsolete) : frame, ActorRefs.NoSender);
     }
 
     private void StoreEvidence(Evidence evidence)

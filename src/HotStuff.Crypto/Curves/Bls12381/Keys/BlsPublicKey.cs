@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace HotStuff.Bls12381;
+namespace HotStuff.Curves;
 
 /// <summary>A public key: a G2 point of order r. Caches its pairing lines (about 17 KB) on first use. Immutable and thread-safe.</summary>
 [SkipLocalsInit]

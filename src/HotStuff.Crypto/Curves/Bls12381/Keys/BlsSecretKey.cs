@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 
-namespace HotStuff.Bls12381;
+namespace HotStuff.Curves;
 
 /// <summary>A secret key or key share, from 1 to r - 1, in pinned memory. Thread-safe, except during <see cref="Dispose"/>.</summary>
 [SkipLocalsInit]

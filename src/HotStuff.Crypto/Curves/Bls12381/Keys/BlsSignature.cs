@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace HotStuff.Bls12381;
+namespace HotStuff.Curves;
 
 /// <summary>Signatures are G1 points: 48 bytes compressed, or 96 uncompressed, which saves the reader a square root.</summary>
 [SkipLocalsInit]

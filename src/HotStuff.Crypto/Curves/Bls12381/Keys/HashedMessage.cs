@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace HotStuff.Bls12381;
+namespace HotStuff.Curves;
 
 /// <summary>A message hashed to G1. Reuse it for all shares and certificates.</summary>
 /// <remarks>Signing or verifying the default value throws <see cref="ArgumentException"/>.</remarks>

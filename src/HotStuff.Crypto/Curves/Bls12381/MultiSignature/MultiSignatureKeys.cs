@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace HotStuff.Bls12381;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// Independently generated public keys for multi-signatures (Boldyreva, 2003). The sum of signatures over one message verifies with the sum

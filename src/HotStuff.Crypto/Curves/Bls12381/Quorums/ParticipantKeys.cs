@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Runtime.CompilerServices;
 
-namespace HotStuff.Bls12381;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// Public keys of a threshold group. Verifies and combines shares, and identifies invalid ones. Thread-safe; never throws on peer input.

@@ -1,4 +1,4 @@
-namespace HotStuff.Bls12381;
+namespace HotStuff.Curves;
 
 /// <summary>A participant's signature share.</summary>
 /// <param name="Participant">The participant's number, starting at 1.</param>

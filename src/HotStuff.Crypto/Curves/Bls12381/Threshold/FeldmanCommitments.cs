@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace HotStuff.Bls12381;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// Public commitments to a polynomial f: the generator times each coefficient (Feldman, 1987). They determine all public share keys, and

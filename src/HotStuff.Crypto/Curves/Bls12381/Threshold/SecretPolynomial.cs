@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 
-namespace HotStuff.Bls12381;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// A dealer's polynomial f of degree threshold - 1 (Shamir, 1979), in pinned memory. The secret is f(0). Participant i's share is f(i),

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 
-namespace HotStuff.Bls12381;
+namespace HotStuff.Curves;
 
 /// <summary>
 /// Generates group keys by secret sharing (Shamir, 1979). The dealer is trusted to erase the secret, which is never needed again. The

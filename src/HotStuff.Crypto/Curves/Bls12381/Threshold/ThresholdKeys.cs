@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 
-namespace HotStuff.Bls12381;
+namespace HotStuff.Curves;
 
 /// <summary>Public keys of a dealt group. Any set of shares that reaches the threshold yields a signature under the group key.</summary>
 /// <remarks>Signatures are unique: every set of shares yields the same one.</remarks>

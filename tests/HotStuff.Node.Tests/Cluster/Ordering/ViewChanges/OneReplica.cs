@@ -27,7 +27,7 @@ internal sealed class OneReplica
         Says = new Statements(validators, protocol);
         Replica = validators.CreateReplica(self, options: options ?? new ReplicaOptions { Pacemaker = Settings });
         _decoder = new WireDecoder(genesis.Committee, genesis.Limits);
-        _peers = genesis.Committee.Members.Select(peer => peer.Index).Where(peer => peer != self).ToDictionary(peer => peer, _ => kit.CreateTestProbe());
+        _peers = genesis.Committee.Validators.Select(peer => peer.Index).Where(peer => peer != self).ToDictionary(peer => peer, _ => kit.CreateTestProbe());
         var crypto = Setups.Crypto(genesis) with { Counters = Counters };
         _entry = kit.ActorOfAsTestActorRef<CryptoActor>(CryptoActor.Props(crypto));
         var setup = Setups.Consensus(validators, Replica, store ?? new MemoryStore(genesis.ChainId)) with
@@ -44,7 +44,7 @@ internal sealed class OneReplica
         _consensus.Tell(proven);
         // These tests check protocol messages, so forwarded commands are ignored.
         foreach (var peer in _peers.Values)
-            peer.IgnoreMessages<OutboundFrame>(frame => frame.Manifest == Manifests.PassOn);
+            peer.IgnoreMessages<OutboundFrame>(frame => frame.Manifest == Manifests.Forward);
         // A newly authenticated peer is sent the replica's current certificates.
         foreach (var peer in _peers.Keys)
             Expect<NextView>(peer);
@@ -63,7 +63,7 @@ internal sealed class OneReplica
     public static OneReplica Busy(TestKitBase kit, string protocol, int self, Func<ConsensusSetup, ConsensusSetup>? change = null)
     {
         var replica = new OneReplica(kit, TestValidators.ThatBear(1, protocol), protocol, self, change: change);
-        replica.Submit(Counting.Segment(7, 1));
+        replica.Submit(Counting.Batch(7, 1));
         replica.ExpectNothing();
         return replica;
     }
@@ -72,7 +72,7 @@ internal sealed class OneReplica
     public void Receive(ConsensusMessage message) => _entry.Tell(WireEncoder.Encode(message, ActorTests.TokenOf(message.From.Index)).Received());
 
     /// <summary>Submits a client's command, so that the replica has pending work.</summary>
-    public void Submit(CommandSegment segment) => _consensus.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([segment], PassedOn: false)));
+    public void Submit(CommandBatch batch) => _consensus.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([batch], IsForwarded: false)));
 
     /// <summary>Delivers an operator's request.</summary>
     internal void Operate(OperatorRequest request) => _consensus.Tell(request);

@@ -141,7 +141,7 @@ public sealed class OneReplicaTests : ActorTests
         // Replica 0 of seven leads none of the views 8 to 13.
         var replica = new OneReplica(
             this, TestValidators.ThatBear(2, protocol), protocol, self: 0, new ReplicaOptions { Pacemaker = Settings with { MaxTimeout = Ms(1500) } });
-        replica.Submit(Counting.Segment(7, 1));
+        replica.Submit(Counting.Batch(7, 1));
         GiveUp(replica, 7);
         foreach (var (view, milliseconds) in new (int, double)[] { (8, 500), (9, 500), (10, 500), (11, 750), (12, 1125) })
         {

@@ -6,7 +6,7 @@ namespace HotStuff.Configuration;
 /// <summary>
 /// Membership changes as comma-separated option values. Errors use the option names, which are the same in all executables.
 /// </summary>
-internal sealed record MemberChanges
+internal sealed record ValidatorChanges
 {
     public string? Replaced { get; init; }
 
@@ -48,7 +48,7 @@ internal sealed record MemberChanges
     }
 
     /// <summary>Drafts members and keys. <paramref name="renewsShares"/> deals new shares even if membership is unchanged.</summary>
-    public DraftedMembers Make(EpochConfiguration current, bool renewsShares = false)
+    public DraftedValidators Make(EpochConfiguration current, bool renewsShares = false)
     {
         RequireNamedOnce();
         if (AddsObservers && Added + Admitted.Count == 0)
@@ -80,7 +80,7 @@ internal sealed record MemberChanges
 
         var observerKeys = joining[voting..].ConvertAll(one => ReplicaKeys.Generate(current.ChainId, suite, one.Replica, Token));
         var members = needsKeys ? MemberKeys.Make(current, staying, renewed, Token) : null;
-        return new DraftedMembers(
+        return new DraftedValidators(
             members,
             [.. rotated.Select(validator => validator.Replica), .. joining.Select(one => one.Replica)],
             [.. rotated.Select(validator => validator.Replica)])
@@ -134,7 +134,7 @@ internal sealed record MemberChanges
 /// <param name="Keys">The validators and their keys; null if unchanged.</param>
 /// <param name="Renewed">The new and rotated nodes whose keys the draft generates.</param>
 /// <param name="Rotated">Existing validators with new keys.</param>
-internal sealed record DraftedMembers(MemberKeys? Keys, IReadOnlyList<ReplicaId> Renewed, IReadOnlyList<ReplicaId> Rotated)
+internal sealed record DraftedValidators(MemberKeys? Keys, IReadOnlyList<ReplicaId> Renewed, IReadOnlyList<ReplicaId> Rotated)
 {
     /// <summary>All observers of the next epoch.</summary>
     public required IReadOnlyList<Validator> Observers { get; init; }

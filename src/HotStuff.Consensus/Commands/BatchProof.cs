@@ -5,7 +5,7 @@ namespace HotStuff.Consensus;
 /// <param name="ValidUntil">Last height that may order the batch. Limits replays.</param>
 /// <param name="SessionKey">Public key bound to the client id (<see cref="ClientId.Of"/>).</param>
 /// <param name="Signature">The client's signature.</param>
-internal readonly record struct SegmentProof(Height ValidUntil, ReadOnlyMemory<byte> SessionKey, Signature Signature)
+internal readonly record struct BatchProof(Height ValidUntil, ReadOnlyMemory<byte> SessionKey, Signature Signature)
 {
     /// <summary>Bytes of an Ed25519 public key.</summary>
     public const int KeySize = 32;
@@ -16,7 +16,7 @@ internal readonly record struct SegmentProof(Height ValidUntil, ReadOnlyMemory<b
     /// <summary>Bytes of the encoding.</summary>
     public const int Size = 8 + KeySize + SignatureSize;
 
-    internal static SegmentProof Read(ReadOnlyMemory<byte> encoded) =>
+    internal static BatchProof Read(ReadOnlyMemory<byte> encoded) =>
         new(
             new Height(new CanonicalReader(encoded.Span).Int64()),
             encoded.Slice(8, KeySize),

@@ -1,7 +1,7 @@
 namespace HotStuff.Configuration.Tests;
 
 /// <summary>Which replicas operators write into the draft of a next epoch.</summary>
-public sealed class MemberChangesTests
+public sealed class ValidatorChangesTests
 {
     private static readonly EpochConfiguration Current = EpochConfiguration.Of(
         KeyGenerator.Create("test", 4, new() { IsOpen = true }, i => new ReplicaAddress($"h{i}", PortPlan.Default.Of(0))).Genesis);
@@ -9,7 +9,7 @@ public sealed class MemberChangesTests
     [Fact]
     public void New_replicas_have_unused_numbers_and_ports_of_their_own_on_a_shared_host()
     {
-        var drafted = new MemberChanges { Replaced = "3", Added = 1, Removed = "0", Hosts = "h1,h1" }.Make(Current);
+        var drafted = new ValidatorChanges { Replaced = "3", Added = 1, Removed = "0", Hosts = "h1,h1" }.Make(Current);
 
         var members = drafted.Keys!.Validators.OrderBy(validator => validator.Replica).ToList();
         Assert.Equal([1, 2, 4, 5], members.Select(validator => validator.Replica.Index));
@@ -23,13 +23,13 @@ public sealed class MemberChangesTests
     public void A_draft_says_which_ports_a_new_replica_has_and_they_are_those_of_the_chain()
     {
         var present = EpochConfiguration.Of(KeyGenerator.Create("test", 4, address: PortPlan.From(20_000).Local).Genesis);
-        var drafted = new MemberChanges { Replaced = "3", Rotated = "1" }.Make(present);
+        var drafted = new ValidatorChanges { Replaced = "3", Rotated = "1" }.Make(present);
 
         Assert.Equal(
             "r4: on 127.0.0.1 with the ports 20104 (replicas), 20204 (clients), 20004 (management cluster), 20304 (HTTP) and "
             + "20404 (operator commands); --base-port changes them",
             Assert.Single(drafted.Addresses(drafted.Keys!.Validators)));
-        Assert.Equal(30_104, new MemberChanges { Added = 1, BasePort = 30_000 }.Make(present).Keys!.Validators[^1].Address.Ports.Consensus);
+        Assert.Equal(30_104, new ValidatorChanges { Added = 1, BasePort = 30_000 }.Make(present).Keys!.Validators[^1].Address.Ports.Consensus);
     }
 
     [Fact]
@@ -38,7 +38,7 @@ public sealed class MemberChangesTests
         var directory = Directory.CreateTempSubdirectory("hotstuff-drafts-").FullName;
         try
         {
-            var drafted = new MemberChanges { Rotated = "2" }.Make(Current);
+            var drafted = new ValidatorChanges { Rotated = "2" }.Make(Current);
             var file = Path.Combine(directory, "next.json");
 
             var written = drafted.Save(file, NextEpoch.Draft(Current, drafted.Keys!.Validators));
@@ -62,7 +62,7 @@ public sealed class MemberChangesTests
         {
             var key = Path.Combine(directory.FullName, keyFile);
             File.WriteAllText(key, "");
-            var drafted = new MemberChanges { Added = 1, Rotated = rotated }.Make(Current);
+            var drafted = new ValidatorChanges { Added = 1, Rotated = rotated }.Make(Current);
             var next = NextEpoch.Draft(Current, drafted.Keys!.Validators);
             var file = Path.Combine(directory.FullName, "epoch-1.json");
 
@@ -81,7 +81,7 @@ public sealed class MemberChangesTests
     [Fact]
     public void Without_a_change_of_members_no_key_is_made()
     {
-        Assert.Null(new MemberChanges().Make(Current).Keys);
-        Assert.NotNull(new MemberChanges().Make(Current, renewsShares: true).Keys);
+        Assert.Null(new ValidatorChanges().Make(Current).Keys);
+        Assert.NotNull(new ValidatorChanges().Make(Current, renewsShares: true).Keys);
     }
 }

@@ -10,7 +10,7 @@ namespace HotStuff.Transport;
 /// Shared secret of the management cluster, for seeds, which have no replica key. Certificates prove knowledge of it by an HMAC-SHA-256
 /// over their key and expiry. The secret never leaves the process.
 /// </summary>
-internal sealed class MemberSecret
+internal sealed class ManagementSecret
 {
     private const int MinLength = 16;
 
@@ -18,9 +18,9 @@ internal sealed class MemberSecret
 
     private readonly byte[] _secret;
 
-    public MemberSecret(string secret) => _secret = Encoding.ASCII.GetBytes(secret);
+    public ManagementSecret(string secret) => _secret = Encoding.ASCII.GetBytes(secret);
 
-    public static MemberSecret Load(string file) => new(TokenFile.Load(file, MinLength));
+    public static ManagementSecret Load(string file) => new(TokenFile.Load(file, MinLength));
 
     public X509Extension Prove(DateTimeOffset expiry, Digest publicKey) => new(ExtensionId, CodeOf(expiry, publicKey), critical: false);
 

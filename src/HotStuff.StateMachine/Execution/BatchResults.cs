@@ -20,17 +20,17 @@ public readonly record struct CommandResult(long Sequence, CommandStatus Status,
     public override int GetHashCode() => Sequence.GetHashCode();
 }
 
-/// <summary>The results of one <see cref="CommandSegment"/> in one flat buffer, shared by the reply and the client table.</summary>
+/// <summary>The results of one <see cref="CommandBatch"/> in one flat buffer, shared by the reply and the client table.</summary>
 /// <remarks>
 /// Encoding: for each command its <see cref="CommandStatus"/> (1 byte), the result's length (LEB128, <see cref="Varint"/>) and its bytes.
 /// </remarks>
-internal sealed class SegmentResults
+internal sealed class BatchResults
 {
     // Every 64th offset is indexed at the first lookup.
     private const int IndexStep = 64;
     private int[]? _index;
 
-    internal SegmentResults(ClientId client, long firstSequence, int count, ReadOnlyMemory<byte> encoded, Execution? execution = null)
+    internal BatchResults(ClientId client, long firstSequence, int count, ReadOnlyMemory<byte> encoded, Execution? execution = null)
     {
         Client = client;
         FirstSequence = firstSequence;
@@ -65,13 +65,13 @@ internal sealed class SegmentResults
     }
 
     /// <summary>The batch that gave exactly these results, if it has the <see cref="ReceiptMark"/>. Never stored.</summary>
-    internal CommandSegment? MarkedBatch { get; private init; }
+    internal CommandBatch? MarkedBatch { get; private init; }
 
     /// <summary>Validates and retains untrusted results, with their execution; null if they are invalid.</summary>
-    public static SegmentResults? TryRead(
+    public static BatchResults? TryRead(
         ClientId client, long firstSequence, int count, ReadOnlyMemory<byte> encoded, Execution? execution)
     {
-        if (firstSequence is < 1 or > CommandSegment.MaxSequence || count < 1 || count > encoded.Length / 2)
+        if (firstSequence is < 1 or > CommandBatch.MaxSequence || count < 1 || count > encoded.Length / 2)
             return null;
 
         var rest = encoded.Span;
@@ -86,14 +86,14 @@ internal sealed class SegmentResults
             rest = rest[length..];
         }
 
-        return rest.IsEmpty ? new SegmentResults(client, firstSequence, count, encoded, execution) : null;
+        return rest.IsEmpty ? new BatchResults(client, firstSequence, count, encoded, execution) : null;
     }
 
     /// <summary>
     /// The digest for <see cref="SignedBytes.Reply(ChainId, ReplicaId, ClientId, Digest)"/>: SHA-256 over each item's first sequence (8
     /// bytes, big-endian), count (4), encoded length (4) and <see cref="Encoded"/>, in order.
     /// </summary>
-    public static Digest DigestOf(IReadOnlyList<SegmentResults> batch)
+    public static Digest DigestOf(IReadOnlyList<BatchResults> batch)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         Span<byte> header = stackalloc byte[8 + 4 + 4];
@@ -121,7 +121,7 @@ internal sealed class SegmentResults
     /// A receipt is SHA-256 over first sequence (8 bytes, big-endian), count (4), height (8), command digest (32) and
     /// <see cref="Encoded"/>. Proving one item to a third party thus takes only the signature and the other items' receipts.
     /// </remarks>
-    public static Digest ReceiptsOf(IReadOnlyList<SegmentResults> batch)
+    public static Digest ReceiptsOf(IReadOnlyList<BatchResults> batch)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var receipts = new byte[batch.Count * Digest.Size];
@@ -131,12 +131,12 @@ internal sealed class SegmentResults
     }
 
     /// <summary>Sets <see cref="MarkedBatch"/> in a copy, if the batch is marked and its commands are the ones that ran.</summary>
-    internal SegmentResults For(CommandSegment batch) => ReceiptMark.IsOn(batch) && Execution?.Commands == batch.BodyDigest
-        ? new SegmentResults(Client, FirstSequence, Count, Encoded, Execution) { MarkedBatch = batch, Deterministic = Deterministic }
+    internal BatchResults For(CommandBatch batch) => ReceiptMark.IsOn(batch) && Execution?.Commands == batch.BodyDigest
+        ? new BatchResults(Client, FirstSequence, Count, Encoded, Execution) { MarkedBatch = batch, Deterministic = Deterministic }
         : this;
 
     /// <summary>Replaces these kept results with the version for the client.</summary>
-    internal SegmentResults ToSend(ReadOnlyMemory<byte> sent, bool hasReads) =>
+    internal BatchResults ToSend(ReadOnlyMemory<byte> sent, bool hasReads) =>
         new(Client, FirstSequence, Count, sent, Execution) { Deterministic = hasReads ? Encoded : sent };
 
     internal Digest ToReceipt()
@@ -231,5 +231,5 @@ internal sealed class SegmentResults
 
 /// <summary>Identifies an execution, so that a client can check that its own commands ran.</summary>
 /// <param name="Height">The height of the block that ordered the commands.</param>
-/// <param name="Commands">Their <see cref="CommandSegment.BodyDigest"/>; zero if the results have been evicted.</param>
+/// <param name="Commands">Their <see cref="CommandBatch.BodyDigest"/>; zero if the results have been evicted.</param>
 internal readonly record struct Execution(Height Height, Digest Commands);

@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace HotStuff.Consensus;
 
 /// <summary>Identity of a client batch. Clients never reuse sequence numbers.</summary>
-internal readonly record struct SegmentKey(ClientId Client, long FirstSequence, int Count)
+internal readonly record struct BatchKey(ClientId Client, long FirstSequence, int Count)
 {
     /// <summary>
     /// A hash code that resists hash flooding like <see cref="ClientId.GetHashCode"/>, since a client also chooses its sequence numbers.
@@ -18,9 +18,9 @@ internal readonly record struct SegmentKey(ClientId Client, long FirstSequence, 
 /// </summary>
 /// <remarks>
 /// Encoding, big-endian: client (16 bytes), first sequence (8), count (4), body length (4), body. The body holds each command's length
-/// (LEB128, at most 5 bytes) and bytes. Signed batches set the count's highest bit and have a <see cref="SegmentProof"/> before the body.
+/// (LEB128, at most 5 bytes) and bytes. Signed batches set the count's highest bit and have a <see cref="BatchProof"/> before the body.
 /// </remarks>
-internal sealed class CommandSegment
+internal sealed class CommandBatch
 {
     /// <summary>Bytes before proof and body.</summary>
     public const int HeaderSize = ClientId.Size + 8 + 4 + 4;
@@ -33,13 +33,13 @@ internal sealed class CommandSegment
     private readonly int _bodyStart;
     private StrongBox<Digest>? _bodyDigest;
 
-    private CommandSegment(ClientId client, long firstSequence, int count, bool isSigned, ReadOnlyMemory<byte> encoded)
+    private CommandBatch(ClientId client, long firstSequence, int count, bool isSigned, ReadOnlyMemory<byte> encoded)
     {
         Client = client;
         FirstSequence = firstSequence;
         Count = count;
         Encoded = encoded;
-        _bodyStart = HeaderSize + (isSigned ? SegmentProof.Size : 0);
+        _bodyStart = HeaderSize + (isSigned ? BatchProof.Size : 0);
     }
 
     /// <summary>Submitting client.</summary>
@@ -55,7 +55,7 @@ internal sealed class CommandSegment
     public ReadOnlyMemory<byte> Encoded { get; }
 
     /// <summary>Batch identity.</summary>
-    public SegmentKey Key => new(Client, FirstSequence, Count);
+    public BatchKey Key => new(Client, FirstSequence, Count);
 
     /// <summary>The length-prefixed commands.</summary>
     public ReadOnlyMemory<byte> Body => Encoded[_bodyStart..];
@@ -67,10 +67,10 @@ internal sealed class CommandSegment
     public bool IsSigned => _bodyStart > HeaderSize;
 
     /// <summary>Client authentication; null if unsigned.</summary>
-    public SegmentProof? Proof => IsSigned ? SegmentProof.Read(EncodedProof) : null;
+    public BatchProof? Proof => IsSigned ? BatchProof.Read(EncodedProof) : null;
 
     /// <summary>Copies the batch into its own array, so that it does not keep a larger message in memory.</summary>
-    internal CommandSegment Copy() => new(Client, FirstSequence, Count, IsSigned, Encoded.ToArray());
+    internal CommandBatch Copy() => new(Client, FirstSequence, Count, IsSigned, Encoded.ToArray());
 
     internal ReadOnlyMemory<byte> EncodedProof => Encoded[HeaderSize.._bodyStart];
 
@@ -78,36 +78,36 @@ internal sealed class CommandSegment
     public Height ValidUntil => Proof?.ValidUntil ?? new Height(long.MaxValue);
 
     /// <summary>Whether the two batches differ at most in their signature and its expiry.</summary>
-    internal bool HasSameCommands(CommandSegment other) =>
+    internal bool HasSameCommands(CommandBatch other) =>
         other == this
         || (other.Key == Key && other.Encoded.Length == Encoded.Length
             && (IsSigned ? other.BodyDigest == BodyDigest : other.Body.Span.SequenceEqual(Body.Span)));
 
     /// <summary>Encodes an unsigned batch.</summary>
-    public static CommandSegment Create(ClientId client, long firstSequence, IReadOnlyList<ReadOnlyMemory<byte>> commands)
+    public static CommandBatch Create(ClientId client, long firstSequence, IReadOnlyList<ReadOnlyMemory<byte>> commands)
     {
         var encoded = Encode(HeaderSize, firstSequence, commands);
         WriteHeader(encoded, client, firstSequence, commands.Count, encoded.Length - HeaderSize);
-        return new CommandSegment(client, firstSequence, commands.Count, isSigned: false, encoded);
+        return new CommandBatch(client, firstSequence, commands.Count, isSigned: false, encoded);
     }
 
     /// <summary>Encodes and signs a nonempty batch. Sequence numbers start at 1; <paramref name="validUntil"/> is inclusive.</summary>
-    public static CommandSegment Create(
+    public static CommandBatch Create(
         ChainId chain, IClientSigner signer, long firstSequence, Height validUntil, IReadOnlyList<ReadOnlyMemory<byte>> commands)
     {
-        var encoded = Encode(HeaderSize + SegmentProof.Size, firstSequence, commands);
+        var encoded = Encode(HeaderSize + BatchProof.Size, firstSequence, commands);
         Sign(encoded, chain, signer, firstSequence, commands.Count, validUntil);
-        return new CommandSegment(signer.Client, firstSequence, commands.Count, isSigned: true, encoded);
+        return new CommandBatch(signer.Client, firstSequence, commands.Count, isSigned: true, encoded);
     }
 
     /// <summary>Writes header and proof before an already encoded body. Returns the body's digest.</summary>
     public static Digest Sign(Span<byte> encoded, ChainId chain, IClientSigner signer, long firstSequence, int count, Height validUntil)
     {
-        var body = encoded[(HeaderSize + SegmentProof.Size)..];
+        var body = encoded[(HeaderSize + BatchProof.Size)..];
         WriteHeader(encoded, signer.Client, firstSequence, count | SignedFlag, body.Length);
         var digest = Digest.Of(body);
         var signature = signer.Sign(SignedBytes.Commands(chain, signer.Client, firstSequence, count, validUntil, digest));
-        SegmentProof.Write(encoded[HeaderSize..], validUntil, signer.PublicKey.Span, signature);
+        BatchProof.Write(encoded[HeaderSize..], validUntil, signer.PublicKey.Span, signature);
         return digest;
     }
 
@@ -141,7 +141,7 @@ internal sealed class CommandSegment
     /// <summary>
     /// Slices one batch off untrusted bytes; null if malformed. Validates every command length, so later readers need not.
     /// </summary>
-    public static CommandSegment? TryRead(ref ReadOnlyMemory<byte> bytes, int maxCommandBytes)
+    public static CommandBatch? TryRead(ref ReadOnlyMemory<byte> bytes, int maxCommandBytes)
     {
         var reader = new CanonicalReader(bytes.Span);
         var client = new ClientId(reader.UInt128());
@@ -151,7 +151,7 @@ internal sealed class CommandSegment
         var count = stated & ~SignedFlag;
         var bodyLength = reader.Int32();
         if (isSigned)
-            reader.Take(SegmentProof.Size);
+            reader.Take(BatchProof.Size);
         var body = reader.Take(bodyLength);
         if (reader.Failed || count < 1 || count > body.Length || firstSequence is < 1 or > MaxSequence)
             return null;
@@ -166,37 +166,37 @@ internal sealed class CommandSegment
         if (!body.IsEmpty)
             return null;
 
-        var segment = new CommandSegment(client, firstSequence, count, isSigned, bytes[..reader.Position]);
+        var batch = new CommandBatch(client, firstSequence, count, isSigned, bytes[..reader.Position]);
         bytes = bytes[reader.Position..];
-        return segment;
+        return batch;
     }
 
     /// <summary>Reads a block payload; null if malformed or over the limits.</summary>
-    public static IReadOnlyList<CommandSegment>? TryReadAll(ReadOnlyMemory<byte> payload, int maxCommands, int maxCommandBytes)
+    public static IReadOnlyList<CommandBatch>? TryReadAll(ReadOnlyMemory<byte> payload, int maxCommands, int maxCommandBytes)
     {
         if (payload.IsEmpty)
             return [];
 
-        var segments = new List<CommandSegment>();
+        var batches = new List<CommandBatch>();
         long commands = 0;
         while (!payload.IsEmpty)
         {
-            if (TryRead(ref payload, maxCommandBytes) is not { } segment || (commands += segment.Count) > maxCommands)
+            if (TryRead(ref payload, maxCommandBytes) is not { } batch || (commands += batch.Count) > maxCommands)
                 return null;
-            segments.Add(segment);
+            batches.Add(batch);
         }
 
-        return segments;
+        return batches;
     }
 
     /// <summary>
     /// Reads a block payload; null if malformed or over the limits. Batches must be signed if and only if the chain requires it; epoch
     /// changes never are. Does not verify signatures.
     /// </summary>
-    public static IReadOnlyList<CommandSegment>? TryReadAll(ReadOnlyMemory<byte> payload, ProtocolLimits limits) =>
-        TryReadAll(payload, limits.MaxBlockCommands, limits.MaxCommandBytes) is { } segments
-        && segments.All(segment => segment.IsSigned == (limits.Format.HasSignedCommands && !EpochChange.IsChange(segment)))
-            ? segments
+    public static IReadOnlyList<CommandBatch>? TryReadAll(ReadOnlyMemory<byte> payload, ProtocolLimits limits) =>
+        TryReadAll(payload, limits.MaxBlockCommands, limits.MaxCommandBytes) is { } batches
+        && batches.All(batch => batch.IsSigned == (limits.Format.HasSignedCommands && !EpochChange.IsChange(batch)))
+            ? batches
             : null;
 
     /// <summary>Enumerates commands as slices.</summary>
@@ -210,10 +210,10 @@ internal sealed class CommandSegment
         private readonly ReadOnlyMemory<byte> _body;
         private int _position;
 
-        internal Enumerator(CommandSegment segment)
+        internal Enumerator(CommandBatch batch)
         {
-            _body = segment.Body;
-            Sequence = segment.FirstSequence - 1;
+            _body = batch.Body;
+            Sequence = batch.FirstSequence - 1;
         }
 
         /// <summary>The sequence number of <see cref="Current"/>.</summary>

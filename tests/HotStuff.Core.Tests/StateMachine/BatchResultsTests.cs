@@ -3,12 +3,12 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine.Tests;
 
-public sealed class SegmentResultsTests
+public sealed class BatchResultsTests
 {
     private static readonly byte[] Three = [0, 2, 10, 11, 1, 0, 2, 0];
 
-    private static SegmentResults? Read(int count, byte[] encoded, long first = 5) =>
-        SegmentResults.TryRead(Make.Client(1), first, count, encoded);
+    private static BatchResults? Read(int count, byte[] encoded, long first = 5) =>
+        BatchResults.TryRead(Make.Client(1), first, count, encoded);
 
     [Fact]
     public void Results_are_read_in_order_with_their_sequence_numbers()
@@ -46,8 +46,8 @@ public sealed class SegmentResultsTests
     {
         Assert.Null(Read(3, Three, first: 0));
         Assert.Null(Read(3, Three, first: -1));
-        Assert.Null(Read(3, Three, first: CommandSegment.MaxSequence + 1));
-        Assert.NotNull(Read(3, Three, first: CommandSegment.MaxSequence));
+        Assert.Null(Read(3, Three, first: CommandBatch.MaxSequence + 1));
+        Assert.NotNull(Read(3, Three, first: CommandBatch.MaxSequence));
     }
 
     [Fact]
@@ -58,8 +58,8 @@ public sealed class SegmentResultsTests
     [Fact]
     public void The_signed_digest_depends_on_every_part()
     {
-        SegmentResults[] batch = [Read(3, Three)!, Read(1, [0, 0], first: 8)!];
-        SegmentResults[][] others =
+        BatchResults[] batch = [Read(3, Three)!, Read(1, [0, 0], first: 8)!];
+        BatchResults[][] others =
         [
             [],
             [batch[0]],
@@ -67,8 +67,8 @@ public sealed class SegmentResultsTests
             [Read(3, Three, first: 6)!, batch[1]],
             [batch[0], Read(1, [1, 0], first: 8)!],
         ];
-        var digests = others.Append(batch).Select(SegmentResults.DigestOf).ToHashSet();
+        var digests = others.Append(batch).Select(BatchResults.DigestOf).ToHashSet();
         Assert.Equal(others.Length + 1, digests.Count);
-        Assert.Equal(SegmentResults.DigestOf(batch), SegmentResults.DigestOf([Read(3, [.. Three])!, Read(1, [0, 0], first: 8)!]));
+        Assert.Equal(BatchResults.DigestOf(batch), BatchResults.DigestOf([Read(3, [.. Three])!, Read(1, [0, 0], first: 8)!]));
     }
 }

@@ -14,12 +14,12 @@ internal sealed class PendingBatch(TimeSpan arrived)
 
     public SentCopies Forwarded { get; } = new();
 
-    public List<WaitingSegment> Copies { get; } = new(1);
+    public List<WaitingBatch> Copies { get; } = new(1);
 
     /// <summary>The number of the latest <see cref="BlockSelection"/> that took a copy, so that it takes no second one.</summary>
     public long SelectedBy { get; set; }
 
-    public WaitingSegment? CopyIn(OriginQueue queue)
+    public WaitingBatch? CopyIn(OriginQueue queue)
     {
         foreach (var copy in Copies)
         {
@@ -45,18 +45,18 @@ internal enum Delivery
 }
 
 /// <summary>One origin's copy of a pending batch.</summary>
-internal sealed class WaitingSegment
+internal sealed class WaitingBatch
 {
-    public WaitingSegment(PendingBatch batch, OriginQueue queue, CommandSegment segment)
+    public WaitingBatch(PendingBatch pending, OriginQueue queue, CommandBatch batch)
     {
-        Batch = batch;
+        Pending = pending;
         Queue = queue;
-        Segment = segment;
-        InClient = new LinkedListNode<WaitingSegment>(this);
-        InOrigin = new LinkedListNode<WaitingSegment>(this);
+        Batch = batch;
+        InClient = new LinkedListNode<WaitingBatch>(this);
+        InOrigin = new LinkedListNode<WaitingBatch>(this);
     }
 
-    public PendingBatch Batch { get; }
+    public PendingBatch Pending { get; }
 
     public OriginQueue Queue { get; }
 
@@ -64,11 +64,11 @@ internal sealed class WaitingSegment
     public long Serial { get; init; }
 
     /// <summary>These commands with the signature that expires last.</summary>
-    public CommandSegment Segment { get; set; }
+    public CommandBatch Batch { get; set; }
 
-    public LinkedListNode<WaitingSegment> InClient { get; }
+    public LinkedListNode<WaitingBatch> InClient { get; }
 
-    public LinkedListNode<WaitingSegment> InOrigin { get; }
+    public LinkedListNode<WaitingBatch> InOrigin { get; }
 
     /// <summary>The client's queue within <see cref="Queue"/>.</summary>
     public ClientQueue Client { get; set; } = null!;

@@ -11,18 +11,18 @@ namespace HotStuff.Client.Sessions;
 /// <item>If the gateway rejects the batch, another takes over after the wait that the rejection asks for.</item>
 /// </list>
 /// </remarks>
-internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickTimer ticks)
+internal sealed class BatchSender(ClientOptions options, LinkPool links, TickTimer ticks)
 {
     // Keeps a batch that all replicas reject from being resent in a tight loop.
     private static readonly TimeSpan MinPostponement = TimeSpan.FromMilliseconds(10);
 
     private readonly TimeProvider _time = options.TimeProvider;
     private readonly RetryTimer _timer = new(options);
-    private readonly List<PendingSegment> _pending = [];
-    private readonly List<PendingSegment> _new = [];
+    private readonly List<OutstandingBatch> _pending = [];
+    private readonly List<OutstandingBatch> _new = [];
     private readonly CongestionWindow _congestion = new(options);
 
-    // The sum of PendingSegment.ChargedBytes.
+    // The sum of OutstandingBatch.ChargedBytes.
     private long _chargedBytes;
 
     // When the newest of the answered batches was created.
@@ -46,23 +46,23 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
 
     public ClientIdentity? Identity { get; set; }
 
-    private IEnumerable<PendingSegment> Unanswered => _pending.Where(segment => segment.Undecided > 0);
+    private IEnumerable<OutstandingBatch> Unanswered => _pending.Where(batch => batch.Undecided > 0);
 
-    public void Add(PendingSegment segment)
+    public void Add(OutstandingBatch batch)
     {
-        _pending.Add(segment);
-        _new.Add(segment);
-        Charge(segment, segment.BytesInFlight);
+        _pending.Add(batch);
+        _new.Add(batch);
+        Charge(batch, batch.BytesInFlight);
         ticks.TickSoon();
     }
 
     public void SendNew()
     {
-        foreach (var segment in _new)
+        foreach (var batch in _new)
         {
             // Skip a batch that SendDue has sent already.
-            if (segment.Gateway is null)
-                SendToGateway(segment);
+            if (batch.Gateway is null)
+                SendToGateway(batch);
         }
 
         _new.Clear();
@@ -75,38 +75,38 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
             return;
         ticks.TickSoon();
         var now = _time.GetTimestamp();
-        var drain = _congestion.TimeToDrain(Unanswered.Sum(segment => segment.BytesInFlight));
+        var drain = _congestion.TimeToDrain(Unanswered.Sum(batch => batch.BytesInFlight));
         var (slow, isBusy) = (links.SlowGateways(now), links.Current.AreTransferring());
-        foreach (var segment in Unanswered)
+        foreach (var batch in Unanswered)
         {
-            if (segment.NeedsGatewayAt <= now)
-                SendToGateway(segment);
-            else if (segment.NeedsGatewayAt is null && IsOverdue(segment, now, drain, isBusy))
-                Retry(segment);
+            if (batch.NeedsGatewayAt <= now)
+                SendToGateway(batch);
+            else if (batch.NeedsGatewayAt is null && IsOverdue(batch, now, drain, isBusy))
+                Retry(batch);
 
             // A faulty gateway must not fill the window by sitting on batches. It gets no new ones while it is slow.
-            Charge(segment, segment is { Timeouts: 0, Gateway: { } gateway } && slow.Contains(gateway) ? 0 : segment.BytesInFlight);
+            Charge(batch, batch is { Timeouts: 0, Gateway: { } gateway } && slow.Contains(gateway) ? 0 : batch.BytesInFlight);
         }
     }
 
     /// <summary>Records the latency of a batch whose commands are all decided.</summary>
-    public void Answered(PendingSegment segment)
+    public void Answered(OutstandingBatch batch)
     {
-        var latency = _time.GetElapsedTime(segment.CreatedAt);
+        var latency = _time.GetElapsedTime(batch.CreatedAt);
         _timer.RecordLatency(latency);
         // A batch that failed with its session says nothing about the network.
         if (_pending.Count > 0)
-            _congestion.Record(segment.Message.Segment.Length, segment.LoadAtSend, latency);
-        _newestAnswered = Math.Max(_newestAnswered, segment.CreatedAt);
-        Charge(segment, 0);
-        EndAssignment(segment);
+            _congestion.Record(batch.Message.Batch.Length, batch.LoadAtSend, latency);
+        _newestAnswered = Math.Max(_newestAnswered, batch.CreatedAt);
+        Charge(batch, 0);
+        EndAssignment(batch);
     }
 
     /// <summary>Moves the batches of a disconnected gateway to others.</summary>
     public void Reroute(ReplicaLink lost)
     {
-        foreach (var segment in Unanswered.Where(segment => segment.Gateway == lost))
-            SendToGateway(segment);
+        foreach (var batch in Unanswered.Where(batch => batch.Gateway == lost))
+            SendToGateway(batch);
     }
 
     /// <summary>
@@ -115,28 +115,28 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
     /// </summary>
     public void ResetBackoff()
     {
-        foreach (var segment in Unanswered.Where(segment => segment is { Timeouts: > 1, WasBackoffReset: false }))
-            (segment.Timeouts, segment.WasBackoffReset) = (0, true);
+        foreach (var batch in Unanswered.Where(batch => batch is { Timeouts: > 1, WasBackoffReset: false }))
+            (batch.Timeouts, batch.WasBackoffReset) = (0, true);
     }
 
     /// <summary>Schedules a batch for another gateway if its current gateway has rejected it. Only the first rejection counts.</summary>
-    public bool TryPostpone(PendingSegment segment, ReplicaLink from, TimeSpan retryAfter)
+    public bool TryPostpone(OutstandingBatch batch, ReplicaLink from, TimeSpan retryAfter)
     {
-        if (segment.Gateway != from || segment.NeedsGatewayAt is not null)
+        if (batch.Gateway != from || batch.NeedsGatewayAt is not null)
             return false;
         // Back off only when every replica may have had its turn, so that faulty ones cannot cause it.
-        var backoff = MinPostponement.TotalSeconds * Math.Pow(2, ++segment.Postponements - links.Current.Committee.Size);
+        var backoff = MinPostponement.TotalSeconds * Math.Pow(2, ++batch.Postponements - links.Current.Committee.Size);
         var wanted = Math.Max(retryAfter.TotalSeconds, backoff);
         var wait = Math.Max(MinPostponement.TotalSeconds, Math.Min(wanted, options.ResendAfter.TotalSeconds));
-        segment.NeedsGatewayAt = _time.GetTimestamp() + (long)(wait * _time.TimestampFrequency);
+        batch.NeedsGatewayAt = _time.GetTimestamp() + (long)(wait * _time.TimestampFrequency);
         return true;
     }
 
     /// <summary>Forgets the rejections of the previous epoch, whose limits and committee positions no longer apply.</summary>
     public void ClearRejections()
     {
-        foreach (var segment in _pending)
-            (segment.RefusedBy, segment.Denials) = (default, null);
+        foreach (var batch in _pending)
+            (batch.RefusedBy, batch.Denials) = (default, null);
     }
 
     /// <summary>Retries the batches of earlier epochs at a replica in the client's epoch: its earlier answers no longer count.</summary>
@@ -145,47 +145,47 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
         // A replica that is behind gets its copies when it enters the epoch.
         if (link.ClaimedEpoch < links.Current.Epoch)
             return;
-        foreach (var segment in Unanswered.Where(segment => segment.Gateway is not null && segment.SentIn < links.Current.Epoch))
+        foreach (var batch in Unanswered.Where(batch => batch.Gateway is not null && batch.SentIn < links.Current.Epoch))
         {
-            if (segment.TryRetryAt(link))
+            if (batch.TryRetryAt(link))
                 Resends++;
         }
     }
 
     /// <summary>Returns batches that newly exceeded the overall timeout. Retries continue, to avoid a sequence gap.</summary>
-    public IReadOnlyList<PendingSegment> TakeTimedOut()
+    public IReadOnlyList<OutstandingBatch> TakeTimedOut()
     {
-        _pending.RemoveAll(segment => segment.Undecided == 0);
+        _pending.RemoveAll(batch => batch.Undecided == 0);
         InFlight = _pending.Count;
-        var old = _pending.FindAll(segment => !segment.HasTimedOut && _time.GetElapsedTime(segment.CreatedAt) >= options.OverallTimeout);
-        foreach (var segment in old)
-            segment.HasTimedOut = true;
+        var old = _pending.FindAll(batch => !batch.HasTimedOut && _time.GetElapsedTime(batch.CreatedAt) >= options.OverallTimeout);
+        foreach (var batch in old)
+            batch.HasTimedOut = true;
         return old;
     }
 
-    public IReadOnlyList<PendingSegment> TakeAll()
+    public IReadOnlyList<OutstandingBatch> TakeAll()
     {
-        PendingSegment[] all = [.. _pending];
+        OutstandingBatch[] all = [.. _pending];
         _pending.Clear();
         _new.Clear();
         return all;
     }
 
-    private void SendToGateway(PendingSegment segment)
+    private void SendToGateway(OutstandingBatch batch)
     {
-        var (now, isFirst) = (_time.GetTimestamp(), segment.Gateway is null);
+        var (now, isFirst) = (_time.GetTimestamp(), batch.Gateway is null);
         if (!isFirst)
-            Identity?.Refresh(segment);
-        if (links.Send(segment.TrySendTo, copies: 1, segment.Gateway, toProposer: isFirst && IsAlone(segment)) is not { } gateway)
+            Identity?.Refresh(batch);
+        if (links.Send(batch.TrySendTo, copies: 1, batch.Gateway, toProposer: isFirst && IsAlone(batch)) is not { } gateway)
         {
-            segment.NeedsGatewayAt = now;
+            batch.NeedsGatewayAt = now;
             return;
         }
 
         if (isFirst)
         {
-            segment.SentIn = links.Current.Epoch;
-            segment.LoadAtSend = _chargedBytes;
+            batch.SentIn = links.Current.Epoch;
+            batch.LoadAtSend = _chargedBytes;
             Sent++;
         }
         else
@@ -193,42 +193,42 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
             Resends++;
         }
 
-        EndAssignment(segment);
-        segment.Gateway = gateway;
-        segment.Assignment = gateway.Latency.Assign(now);
-        segment.NeedsGatewayAt = null;
-        segment.SentAt = now;
+        EndAssignment(batch);
+        batch.Gateway = gateway;
+        batch.Assignment = gateway.Latency.Assign(now);
+        batch.NeedsGatewayAt = null;
+        batch.SentAt = now;
     }
 
-    private bool IsOverdue(PendingSegment segment, long now, TimeSpan drain, bool isBusy)
+    private bool IsOverdue(OutstandingBatch batch, long now, TimeSpan drain, bool isBusy)
     {
-        var (waited, timeout) = (_time.GetElapsedTime(segment.SentAt, now), _timer.TimeoutAfter(segment.Timeouts));
+        var (waited, timeout) = (_time.GetElapsedTime(batch.SentAt, now), _timer.TimeoutAfter(batch.Timeouts));
         // On busy links the results may be in transit, and a retry would repeat them. A much later batch's results rule that out.
         return waited >= timeout && waited >= drain
-            && (!isBusy || waited >= options.OverallTimeout / 2 || _time.GetElapsedTime(segment.SentAt, _newestAnswered) >= timeout / 2);
+            && (!isBusy || waited >= options.OverallTimeout / 2 || _time.GetElapsedTime(batch.SentAt, _newestAnswered) >= timeout / 2);
     }
 
-    private void Retry(PendingSegment segment)
+    private void Retry(OutstandingBatch batch)
     {
-        Identity?.Refresh(segment);
-        var copies = (int)Math.Min(Math.Pow(2, segment.Timeouts + 1), links.Current.Committee.Size);
-        if (links.Send(segment.TryRetryAt, copies, segment.Gateway, toProposer: false) is null)
+        Identity?.Refresh(batch);
+        var copies = (int)Math.Min(Math.Pow(2, batch.Timeouts + 1), links.Current.Committee.Size);
+        if (links.Send(batch.TryRetryAt, copies, batch.Gateway, toProposer: false) is null)
             return;
         Resends++;
-        segment.Timeouts++;
-        segment.Copies = copies;
-        segment.SentAt = _time.GetTimestamp();
+        batch.Timeouts++;
+        batch.Copies = copies;
+        batch.SentAt = _time.GetTimestamp();
     }
 
-    private void Charge(PendingSegment segment, long bytes)
+    private void Charge(OutstandingBatch batch, long bytes)
     {
-        _chargedBytes += bytes - segment.ChargedBytes;
-        segment.ChargedBytes = bytes;
+        _chargedBytes += bytes - batch.ChargedBytes;
+        batch.ChargedBytes = bytes;
     }
 
-    private void EndAssignment(PendingSegment segment)
+    private void EndAssignment(OutstandingBatch batch)
     {
-        if (segment is { Gateway: { } gateway, Assignment: { } assignment })
+        if (batch is { Gateway: { } gateway, Assignment: { } assignment })
             gateway.Latency.End(assignment, _time.GetTimestamp(), links.SampleValidity);
     }
 
@@ -236,5 +236,5 @@ internal sealed class SegmentSender(ClientOptions options, LinkPool links, TickT
     /// Whether no other batch is in flight. The next proposer is then idle, and sending to it saves a message. Under load the proposer
     /// changes before a batch arrives, so the replicas share the work.
     /// </summary>
-    private bool IsAlone(PendingSegment segment) => _pending.TrueForAll(other => other == segment || other.Undecided == 0);
+    private bool IsAlone(OutstandingBatch batch) => _pending.TrueForAll(other => other == batch || other.Undecided == 0);
 }

@@ -2,21 +2,21 @@ using CsCheck;
 
 namespace HotStuff.Consensus.Tests;
 
-public class SignedSegmentTests
+public class SignedBatchTests
 {
     private static readonly ChainId Chain = new(Digest.Of("test"u8));
     private static readonly Session Client = new();
 
-    private static readonly CommandSegment Signed = CommandSegment.Create(Chain, Client, 5, new Height(900), ["pay"u8.ToArray(), "alice"u8.ToArray()]);
+    private static readonly CommandBatch Signed = CommandBatch.Create(Chain, Client, 5, new Height(900), ["pay"u8.ToArray(), "alice"u8.ToArray()]);
 
     [Fact]
-    public void A_signed_segment_is_read_again_with_its_proof()
+    public void A_signed_batch_is_read_again_with_its_proof()
     {
         var bytes = Signed.Encoded;
-        var read = CommandSegment.TryRead(ref bytes, 5)!;
+        var read = CommandBatch.TryRead(ref bytes, 5)!;
 
         Assert.True(bytes.IsEmpty);
-        Assert.Equal(new SegmentKey(Client.Client, 5, 2), read.Key);
+        Assert.Equal(new BatchKey(Client.Client, 5, 2), read.Key);
         Assert.Equal(Signed.Body.ToArray(), read.Body.ToArray());
         Assert.Equal(Digest.Of(Signed.Body.Span), read.BodyDigest);
         Assert.Equal(new Height(900), read.ValidUntil);
@@ -25,38 +25,38 @@ public class SignedSegmentTests
     }
 
     [Fact]
-    public void Signing_a_prepared_body_in_place_gives_the_same_segment()
+    public void Signing_a_prepared_body_in_place_gives_the_same_batch()
     {
         var encoded = Signed.Encoded.ToArray();
-        encoded.AsSpan(0, CommandSegment.HeaderSize + SegmentProof.Size).Clear();
+        encoded.AsSpan(0, CommandBatch.HeaderSize + BatchProof.Size).Clear();
 
-        Assert.Equal(Signed.BodyDigest, CommandSegment.Sign(encoded, Chain, Client, 5, 2, new Height(900)));
+        Assert.Equal(Signed.BodyDigest, CommandBatch.Sign(encoded, Chain, Client, 5, 2, new Height(900)));
         Assert.Equal(Signed.Encoded.ToArray(), encoded);
     }
 
     [Fact]
-    public void A_payload_has_signed_segments_where_clients_sign_and_unsigned_ones_elsewhere()
+    public void A_payload_has_signed_batches_where_clients_sign_and_unsigned_ones_elsewhere()
     {
-        var unsigned = CommandSegment.Create(new ClientId(1), 1, ["pay"u8.ToArray()]);
+        var unsigned = CommandBatch.Create(new ClientId(1), 1, ["pay"u8.ToArray()]);
         byte[] mixed = [.. Signed.Encoded.Span, .. unsigned.Encoded.Span];
         var (wanted, released) = (Formats.Default.Limits, Formats.Unsigned.Limits);
 
-        Assert.Single(CommandSegment.TryReadAll(Signed.Encoded, wanted)!);
-        Assert.Single(CommandSegment.TryReadAll(unsigned.Encoded, released)!);
-        Assert.Null(CommandSegment.TryReadAll(unsigned.Encoded, wanted));
-        Assert.Null(CommandSegment.TryReadAll(Signed.Encoded, released));
-        Assert.Null(CommandSegment.TryReadAll(mixed, wanted));
-        Assert.Null(CommandSegment.TryReadAll(mixed, released));
+        Assert.Single(CommandBatch.TryReadAll(Signed.Encoded, wanted)!);
+        Assert.Single(CommandBatch.TryReadAll(unsigned.Encoded, released)!);
+        Assert.Null(CommandBatch.TryReadAll(unsigned.Encoded, wanted));
+        Assert.Null(CommandBatch.TryReadAll(Signed.Encoded, released));
+        Assert.Null(CommandBatch.TryReadAll(mixed, wanted));
+        Assert.Null(CommandBatch.TryReadAll(mixed, released));
     }
 
     [Fact]
-    public void A_damaged_signed_segment_is_read_without_an_exception() =>
+    public void A_damaged_signed_batch_is_read_without_an_exception() =>
         Gen.Select(Gen.Int[0, Signed.Encoded.Length - 1], Gen.Byte, Gen.Int[0, Signed.Encoded.Length]).Sample((at, value, length) =>
         {
             var bytes = Signed.Encoded.ToArray();
             bytes[at] = value;
             ReadOnlyMemory<byte> rest = bytes.AsMemory(0, length);
-            if (CommandSegment.TryRead(ref rest, 64) is not { } read)
+            if (CommandBatch.TryRead(ref rest, 64) is not { } read)
                 return;
             _ = (read.Proof, read.ValidUntil, read.BodyDigest);
             foreach (var command in read)

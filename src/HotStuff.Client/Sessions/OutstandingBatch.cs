@@ -4,7 +4,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Client.Sessions;
 
 /// <summary>A batch with undecided commands. Times are TimeProvider timestamps.</summary>
-internal sealed class PendingSegment(long firstSequence, int count, Submit message, long createdAt)
+internal sealed class OutstandingBatch(long firstSequence, int count, Submit message, long createdAt)
 {
     // The copies that had to wait in a send queue.
     private Dictionary<ReplicaLink, QueuePosition>? _queued;
@@ -48,7 +48,7 @@ internal sealed class PendingSegment(long firstSequence, int count, Submit messa
     /// <summary>The number of recipients after the latest timeout.</summary>
     public int Copies { get; set; } = 1;
 
-    public long BytesInFlight => (long)Copies * Message.Segment.Length;
+    public long BytesInFlight => (long)Copies * Message.Batch.Length;
 
     /// <summary>What the batch occupies of the congestion window.</summary>
     public long ChargedBytes { get; set; }
@@ -78,7 +78,7 @@ internal sealed class PendingSegment(long firstSequence, int count, Submit messa
     /// <summary>Sends a copy that is marked as a retry. A copy that is still in the link's send queue stands in for it.</summary>
     public bool TryRetryAt(ReplicaLink link) =>
         (_queued?.GetValueOrDefault(link) is { } position && link.Sender?.Holds(position) == true)
-        || TrySend(link, new Submit { Segment = Message.Segment, Retry = true });
+        || TrySend(link, new Submit { Batch = Message.Batch, Retry = true });
 
     private bool TrySend(ReplicaLink link, Submit message)
     {

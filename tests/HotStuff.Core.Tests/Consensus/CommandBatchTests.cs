@@ -2,7 +2,7 @@ using CsCheck;
 
 namespace HotStuff.Consensus.Tests;
 
-public class CommandSegmentTests
+public class CommandBatchTests
 {
     private const int MaxCommandBytes = 64;
 
@@ -11,15 +11,15 @@ public class CommandSegmentTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_segment_that_is_read_again_has_the_same_commands_with_consecutive_sequence_numbers(bool isSigned) =>
-        Gen.Select(Gen.ULong, Gen.Long[1, CommandSegment.MaxSequence], GenCommands).Sample((client, first, commands) =>
+    public void A_batch_that_is_read_again_has_the_same_commands_with_consecutive_sequence_numbers(bool isSigned) =>
+        Gen.Select(Gen.ULong, Gen.Long[1, CommandBatch.MaxSequence], GenCommands).Sample((client, first, commands) =>
         {
             var created = Create(Formats.Of(isSigned), client, first, commands);
             ReadOnlyMemory<byte> bytes = (byte[])[.. created.Encoded.Span, 7, 7, 7];
-            var read = CommandSegment.TryRead(ref bytes, MaxCommandBytes)!;
+            var read = CommandBatch.TryRead(ref bytes, MaxCommandBytes)!;
 
             Assert.Equal(3, bytes.Length);
-            Assert.Equal(new SegmentKey(new ClientId(client), first, commands.Count), read.Key);
+            Assert.Equal(new BatchKey(new ClientId(client), first, commands.Count), read.Key);
             var i = 0;
             var enumerator = read.GetEnumerator();
             while (enumerator.MoveNext())
@@ -34,38 +34,38 @@ public class CommandSegmentTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Consecutive_segments_are_decoded_exactly(bool isSigned) =>
+    public void Consecutive_batches_are_decoded_exactly(bool isSigned) =>
         GenCommands.List[0, 5].Sample(rows =>
         {
-            var segments = rows.Select((commands, i) => Create(Formats.Of(isSigned), 1, 1 + (100 * i), commands)).ToList();
-            byte[] payload = [.. segments.SelectMany(segment => segment.Encoded.ToArray())];
+            var batches = rows.Select((commands, i) => Create(Formats.Of(isSigned), 1, 1 + (100 * i), commands)).ToList();
+            byte[] payload = [.. batches.SelectMany(batch => batch.Encoded.ToArray())];
             var count = rows.Sum(commands => commands.Count);
 
             Assert.Equal(
-                segments.Select(segment => segment.Key),
-                CommandSegment.TryReadAll(payload, count, MaxCommandBytes)!.Select(segment => segment.Key));
+                batches.Select(batch => batch.Key),
+                CommandBatch.TryReadAll(payload, count, MaxCommandBytes)!.Select(batch => batch.Key));
             if (count > 0)
             {
-                Assert.Null(CommandSegment.TryReadAll(payload, count - 1, MaxCommandBytes));
-                Assert.Null(CommandSegment.TryReadAll(payload.AsMemory(1), count, MaxCommandBytes));
-                Assert.Null(CommandSegment.TryReadAll(payload.AsMemory(0, payload.Length - 1), count, MaxCommandBytes));
+                Assert.Null(CommandBatch.TryReadAll(payload, count - 1, MaxCommandBytes));
+                Assert.Null(CommandBatch.TryReadAll(payload.AsMemory(1), count, MaxCommandBytes));
+                Assert.Null(CommandBatch.TryReadAll(payload.AsMemory(0, payload.Length - 1), count, MaxCommandBytes));
             }
         });
 
     [Fact]
-    public void Arbitrary_bytes_never_throw_and_an_accepted_unsigned_segment_round_trips() =>
+    public void Arbitrary_bytes_never_throw_and_an_accepted_unsigned_batch_round_trips() =>
         Gen.Select(GenCommands, Gen.Int[0, 60], Gen.Byte.Array[1, 12]).Sample((commands, at, noise) =>
         {
             var bytes = Create(Formats.Unsigned, 1, 1, commands).Encoded.ToArray();
             noise.AsSpan(0, Math.Min(noise.Length, Math.Max(0, bytes.Length - at))).CopyTo(bytes.AsSpan(Math.Min(at, bytes.Length)));
             ReadOnlyMemory<byte> rest = bytes;
-            if (CommandSegment.TryRead(ref rest, MaxCommandBytes) is not { } segment)
+            if (CommandBatch.TryRead(ref rest, MaxCommandBytes) is not { } batch)
                 return;
 
             var read = new List<ReadOnlyMemory<byte>>();
-            foreach (var command in segment)
+            foreach (var command in batch)
                 read.Add(command);
-            Assert.True(CommandSegment.Create(segment.Client, segment.FirstSequence, read).Encoded.Span.SequenceEqual(segment.Encoded.Span));
+            Assert.True(CommandBatch.Create(batch.Client, batch.FirstSequence, read).Encoded.Span.SequenceEqual(batch.Encoded.Span));
         });
 
     [Theory]
@@ -75,17 +75,17 @@ public class CommandSegmentTests
     [InlineData(int.MaxValue, 1, 1)]
     [InlineData(1, 0, 1)]
     [InlineData(1, -5, 1)]
-    [InlineData(1, CommandSegment.MaxSequence + 1, 1)]
+    [InlineData(1, CommandBatch.MaxSequence + 1, 1)]
     [InlineData(1, 1, 2)]
     [InlineData(1, 1, -1)]
     [InlineData(1, 1, int.MaxValue)]
     public void A_header_that_does_not_match_the_body_is_rejected(int count, long first, int bodyLength)
     {
-        var bytes = new byte[CommandSegment.HeaderSize + 1];
-        CommandSegment.WriteHeader(bytes, new ClientId(1), first, count, bodyLength);
+        var bytes = new byte[CommandBatch.HeaderSize + 1];
+        CommandBatch.WriteHeader(bytes, new ClientId(1), first, count, bodyLength);
         ReadOnlyMemory<byte> rest = bytes;
 
-        Assert.Null(CommandSegment.TryRead(ref rest, MaxCommandBytes));
+        Assert.Null(CommandBatch.TryRead(ref rest, MaxCommandBytes));
         Assert.Equal(bytes.Length, rest.Length);
     }
 
@@ -96,8 +96,8 @@ public class CommandSegmentTests
     {
         ReadOnlyMemory<byte> bytes = Create(Formats.Of(isSigned), 1, 1, [new byte[MaxCommandBytes + 1]]).Encoded;
 
-        Assert.Null(CommandSegment.TryRead(ref bytes, MaxCommandBytes));
-        Assert.NotNull(CommandSegment.TryRead(ref bytes, MaxCommandBytes + 1));
+        Assert.Null(CommandBatch.TryRead(ref bytes, MaxCommandBytes));
+        Assert.NotNull(CommandBatch.TryRead(ref bytes, MaxCommandBytes + 1));
     }
 
     [Fact]
@@ -141,6 +141,6 @@ public class CommandSegmentTests
         Assert.False(Varint.TryRead(ref rest, out _));
     }
 
-    private static CommandSegment Create(Formats formats, ulong client, long first, IEnumerable<byte[]> commands) =>
-        formats.CreateSegment(new ClientId(client), first, [.. commands.Select(command => (ReadOnlyMemory<byte>)command)]);
+    private static CommandBatch Create(Formats formats, ulong client, long first, IEnumerable<byte[]> commands) =>
+        formats.CreateBatch(new ClientId(client), first, [.. commands.Select(command => (ReadOnlyMemory<byte>)command)]);
 }
