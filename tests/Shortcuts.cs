@@ -23,6 +23,12 @@ internal static class Shortcuts
             new("genesis", new Configuration.EpochTerms(chain, protocol, leaders, signatures, limits, [.. validators], [.. commitments ?? []]));
     }
 
+    extension(ReplicaKeys)
+    {
+        public static ReplicaKeys Create(EpochConfiguration configuration, ReplicaId replica) =>
+            ReplicaKeys.Generate(configuration.ChainId, SignatureSuites.Get(configuration.Signatures), replica, token: null);
+    }
+
     extension(RocksDbStore)
     {
         public static RocksDbStore Open(string path, ChainId chain, ProtocolLimits limits, Durability durability) =>

@@ -38,18 +38,6 @@ public sealed class ReplicaKeys
 
     internal byte[] ShareSecret => Share.Secret;
 
-    /// <summary>Generates one replica's keys. Schemes with commitments need <see cref="KeyGenerator"/> or a ceremony instead.</summary>
-    /// <exception cref="ConfigurationProblemException">The signature scheme has commitments.</exception>
-    internal static ReplicaKeys Create(EpochConfiguration configuration, ReplicaId replica)
-    {
-        var suite = SignatureSuites.Get(configuration.Signatures);
-        if (suite.HasCommitments)
-            throw new ConfigurationProblemException(
-                $"{suite.Name} keys cannot be generated for a single replica: "
-                + "hotstuff epoch draft generates them for all replicas at once");
-        return Generate(configuration.ChainId, suite, replica, token: null);
-    }
-
     /// <summary>Returns the replica's public description.</summary>
     internal Validator Describe(ReplicaAddress address)
     {
