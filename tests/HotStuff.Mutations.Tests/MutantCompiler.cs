@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using System.Xml.Linq;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 
@@ -13,17 +12,6 @@ namespace HotStuff.Mutations.Tests;
 /// </summary>
 internal static class MutantCompiler
 {
-    // The namespaces that ImplicitUsings adds to the projects.
-    private const string Usings = """
-        global using System;
-        global using System.Collections.Generic;
-        global using System.IO;
-        global using System.Linq;
-        global using System.Net.Http;
-        global using System.Threading;
-        global using System.Threading.Tasks;
-        """;
-
     private static readonly Dictionary<string, string> Built = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!)
         .Split(Path.PathSeparator)
         .DistinctBy(Path.GetFileName)
@@ -88,21 +76,24 @@ internal static class MutantCompiler
     private static string? LineOf(Location location) =>
         location.SourceTree?.GetText().Lines.GetLineFromPosition(location.SourceSpan.Start).ToString().Trim();
 
-    /// <summary>The sources that the regular build has generated for regular expressions.</summary>
+    /// <summary>The global usings, and what the source generators of the regular build have written.</summary>
     private static IEnumerable<string> GeneratedIn(string folder)
     {
         var output = new DirectoryInfo(AppContext.BaseDirectory);
-        return Directory.GetDirectories(Path.Combine(folder, "obj", output.Parent!.Name, output.Name))
+        var intermediate = Path.Combine(folder, "obj", output.Parent!.Name, output.Name);
+        return Directory.GetDirectories(intermediate)
             // Publishing for a platform leaves a second build in a subfolder.
             .Where(directory => !Directory.EnumerateFiles(directory, "*.AssemblyInfo.cs").Any())
             .SelectMany(directory => Directory.GetFiles(directory, "*.cs", SearchOption.AllDirectories))
+            // It intercepts calls by the hashes of their files, and only adds comments to the OpenAPI document.
+            .Where(file => !Path.GetFileName(file).StartsWith("OpenApi", StringComparison.Ordinal))
+            .Concat(Directory.GetFiles(intermediate, "*.GlobalUsings.g.cs"))
             .Select(File.ReadAllText);
     }
 
     private static CSharpCompilation Parse(string project, Dictionary<string, SwitchedFile> switched)
     {
         var folder = Checkout.Projects[project];
-        var definition = XDocument.Load(Path.Combine(folder, project + ".csproj"));
         var files = Directory.GetFiles(folder, "*.cs", SearchOption.AllDirectories)
             .Select(file => Path.GetRelativePath(Checkout.Root, file).Replace('\\', '/'))
             .Where(file => !file.Split('/').Any(part => part is "obj" or "bin"))
@@ -110,13 +101,12 @@ internal static class MutantCompiler
             .Concat(GeneratedIn(folder));
         var friends = Assembly.Load(project).GetCustomAttributes<InternalsVisibleToAttribute>()
             .Select(friend => $"[assembly: System.Runtime.CompilerServices.InternalsVisibleTo(\"{friend.AssemblyName}\")]");
-        var usings = definition.Descendants("Using").Select(used => $"global using {used.Attribute("Include")!.Value};");
         var version = $"[assembly: System.Reflection.AssemblyVersion(\"{AssemblyName.GetAssemblyName(Built[project]).Version}\")]";
         var release = Assembly.Load(project).GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion;
         version += $"[assembly: System.Reflection.AssemblyInformationalVersion(\"{release}\")]";
         return CSharpCompilation.Create(
             project,
-            files.Append($"{Usings}\n{string.Join('\n', usings)}\n{version}\n{string.Join('\n', friends)}")
+            files.Append($"{version}\n{string.Join('\n', friends)}")
                 .Select((text, i) => CSharpSyntaxTree.ParseText(text, SwitchedFile.Options, path: $"{i}.cs")),
             References.Value.Where(reference => reference.Key != project).Select(reference => reference.Value),
             // The regular build has already checked nullability.
