@@ -56,12 +56,22 @@ internal static class SalvageChoice
             select report.Replica;
     }
 
+    /// <summary>Why a member must not approve a salvage, given the blocks that it has restored; null if it may.</summary>
+    /// <remarks>A restored replica would fetch the blocks up to a later one, including those that its member meant to undo.</remarks>
+    public static string? WhyNotOwnBlock(Salvage decision, ChainStatus status, IEnumerable<ReplicaId> own) => (
+        from report in status.Replicas.OfType<NodeStatus>()
+        where own.Contains(report.Replica) && IsRestored(report)
+            && report.HighestCertified is { } restored && restored.View < Salvage.FirstView && restored.Block != decision.From.Block
+        select $"this salvage continues from another block than the one to which you have restored {report.Replica}, so nothing "
+            + "was signed: have it drafted from the copies and the height on which the members agree, or restore again from those")
+        .FirstOrDefault();
+
     /// <summary>Warns an approver of what its own replicas have beyond the block of a salvage.</summary>
     public static IEnumerable<string> LossesOf(Salvage decision, ChainStatus status, IEnumerable<ReplicaId> own) =>
         from report in ReportsOf(status)
         let view = report.HighestCertified?.View
         where own.Contains(report.Replica) && report.Epoch == decision.From.Statement.Epoch
-            && view > decision.From.View && view < Salvage.FirstView && (decision.IsExact || IsRestored(report))
+            && view > decision.From.View && view < Salvage.FirstView && decision.IsExact
         select $"warning: your replica {report.Replica} has later blocks, up to view {view.GetValueOrDefault().Number}, which will be lost";
 
     /// <summary>The time as a view, unless a wrong clock has taken f+1 replicas beyond it in a restore or an earlier salvage.</summary>

@@ -58,6 +58,21 @@ internal static class RestoreChoice
             : "";
     }
 
+    /// <summary>
+    /// Why a copy that went on beyond the block of a salvage stops the restore; null if it does not. The salvage may have been a rehearsal
+    /// that the chain never followed, so only the member's own knowledge can set that copy aside.
+    /// </summary>
+    /// <param name="combined">The epochs of all copies.</param>
+    /// <param name="known">The epochs of the genesis file, and the remembered ones.</param>
+    /// <param name="copy">The copy's name.</param>
+    /// <param name="head">Its highest certificate.</param>
+    /// <param name="holderOf">Names a copy that has an end.</param>
+    public static string? WhyDisputed(
+        EpochChain combined, EpochChain known, string copy, QuorumCertificate head, Func<EndStatement, string> holderOf) =>
+        IsGivenUp(head, combined) && combined.History.EndOf(head.Statement.Epoch) is { } end && known.History.EndOf(end.Epoch) != end
+            ? Contradiction(holderOf(end), copy, $"the first has a salvage of epoch {end.Epoch.Number}, and the second went on without it")
+            : null;
+
     public static string Unknown(Epoch epoch) =>
         $"it claims epoch {epoch.Number}, which nothing proves. If that epoch began, add a copy or a genesis file that has it";
 
@@ -71,6 +86,7 @@ internal static class RestoreChoice
         : own.Latest.Epoch > kept.Latest.Epoch ? $"later epochs, up to epoch {own.Latest.Epoch.Number}"
         // Views are comparable only within one epoch of one history.
         : head?.Statement.Epoch == kept.Latest.Epoch && head.View > from.View ? "later blocks"
+        : head is not null && IsGivenUp(head, kept) ? $"blocks that a salvage of epoch {head.Statement.Epoch.Number} has left out"
         : null;
 
     /// <summary>Warns of the remembered epochs that are lost if the chain continues from this certificate.</summary>
@@ -96,6 +112,9 @@ internal static class RestoreChoice
     /// <summary>Whether a trusted salvage explains a second end in an archive. It may also have undone an earlier restore.</summary>
     public static bool IsOverruled(EpochChain trusted, Handover archived) => trusted.All.Any(epoch => epoch.Salvage is not null
         && (EpochChange.SalvageOf(archived.Change) is null ? epoch.Epoch == archived.End.Epoch.Next : epoch.Epoch > archived.End.Epoch));
+
+    private static bool IsGivenUp(QuorumCertificate head, EpochChain epochs) =>
+        epochs.Find(head.Statement.Epoch.Next)?.Salvage is { } salvage && head.View > salvage.From.View && head.View < salvage.View;
 
     private static string Contradiction(string first, string second, string conflict) =>
         $"{first} and {second} contradict each other, because {conflict}. "

@@ -34,6 +34,15 @@ public sealed class StoryMutations(ITestOutputHelper output) : MutationTests(out
             "epoch.Salvage is { } own && !(own.View < EpochChange.SalvageOf(second.Change)?.View)",
             [Hunt],
             ["OneHistory"]),
+        new("the copy of a rehearsal outweighs the real ones", Restore, "IsGivenUp(head, combined)", "false", [Hunt], ["OneHistory"]),
+        new("a copy of an earlier epoch is never compared", Restore, "IsGivenUp(head, kept)", "false", [Hunt], ["Told"]),
+        new(
+            "a member approves any block after its own",
+            "src/HotStuff.Client/Epochs/SalvageChoice.cs",
+            "restored.Block != decision.From.Block",
+            "restored.View > decision.From.View",
+            [Hunt],
+            ["Told"]),
         new("an approver is not told of a revived key", Restore, "own.All.SelectMany(KeysOf)", "KeysOf(own.Latest)", [Hunt], ["StaysRevoked"]),
         new("peers repeat only their restores", Replica, "SkipWhile(epoch => epoch.Salvage is not", "Where(epoch => epoch.Salvage is", [Hunt], ["Noticed"]),
     ];

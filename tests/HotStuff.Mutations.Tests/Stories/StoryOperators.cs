@@ -14,6 +14,8 @@ internal sealed class StoryOperators(StoryChain chain)
     private readonly Dictionary<(Moment, Moment?, EpochChain, EpochChain), CarriedKeys?> _plans = [];
     private readonly Dictionary<(Moment, string, Salvage), NextEpoch> _drafts = [];
     private readonly HashSet<(Moment, Moment)> _compared = [];
+    private readonly Dictionary<Moment, Moment> _rehearsals = [];
+    private readonly HashSet<(Moment Copy, Moment Own, EpochChain Memory)> _rehearsed = [];
 
     public bool Restores(Member member, Moment copy)
     {
@@ -36,7 +38,27 @@ internal sealed class StoryOperators(StoryChain chain)
         }
     }
 
-    /// <summary>The salvages that a restored member can draft from its copy and any further one, and that the others approve.</summary>
+    /// <summary>
+    /// The members have once restored a copy at a second site with their real keys, while the chain went on. The hostile member hands in
+    /// a backup of that site. The second site influences nothing else, so it is not part of a story's state.
+    /// </summary>
+    public void CheckRehearsal(Story story, Moment copy)
+    {
+        var later = story.Head.Path.Where(own => own.Includes(copy) && own.Path.Any(one => one.IsCommand && !copy.Includes(one)));
+        foreach (var own in later)
+        {
+            var rehearsal = _rehearsals.Remember(copy, Rehearse);
+            CheckWarnings(story, rehearsal);
+            foreach (var memory in story.Members.Select(Remembered).Append(chain.First.Epochs).Where(one => _rehearsed.Add((copy, own, one))))
+            {
+                var knowledge = new OwnKnowledge { Memory = new("memory", memory.Since(Epoch.Genesis)), Reached = memory };
+                var plan = TryPlan([chain.BackupOf(own), chain.BackupOf(rehearsal)], new() { Own = knowledge });
+                Check(plan is null || plan.History.Last.Id == own.Last.Id, "OneHistory", () => $"a rehearsal of {copy} replaces {own}");
+            }
+        }
+    }
+
+    /// <summary>The salvages that a member can draft from a copy and any further one, and that two honest members approve.</summary>
     public IEnumerable<NextEpoch> Drafts(Story story, Member drafter, DateTimeOffset now, TimeSpan clockError)
     {
         var from = drafter.Disk;
@@ -69,7 +91,10 @@ internal sealed class StoryOperators(StoryChain chain)
             // A file that too few replicas can follow changes nothing.
             var followers = story.Members.Count(one => one.Disk.Epochs == from.Epochs
                 && decision.MayBeFollowed(one.RestoredAt, next.Committee, next.Committee.OneHonest, one.Disk.Certificate.View));
-            if (SalvageChoice.WhyNotApprove(draft, now, status) is null && followers > 1)
+            var approvers = story.Members.Where((_, i) => SalvageChoice.WhyNotOwnBlock(decision, status, [new(i)]) is null).ToList();
+            var isMisled = approvers.Exists(one => one.RestoredAt is not null && one.Disk.Epochs == from.Epochs && one.Disk != from);
+            Check(!isMisled, "Told", () => $"a member approves {from}, although it has restored another block");
+            if (SalvageChoice.WhyNotApprove(draft, now, status) is null && followers > 1 && approvers.Count > 1)
                 yield return draft;
         }
     }
@@ -85,6 +110,7 @@ internal sealed class StoryOperators(StoryChain chain)
         Epoch = from.Last.Epoch,
         View = member.Disk.Last.View.Next,
         Floor = member.RestoredAt,
+        HighestCertified = member.Disk.Certificate,
         Leader = default,
         Committed = default,
         Executed = default,
@@ -99,14 +125,27 @@ internal sealed class StoryOperators(StoryChain chain)
         {
             var own = new OwnKnowledge { Memory = new("memory", key.Item3.Since(Epoch.Genesis)), Reached = key.Item4 };
             ChainCopy[] copies = further is null ? [chain.BackupOf(copy)] : [chain.BackupOf(copy), chain.BackupOf(further)];
-            try
-            {
-                var plan = new RestorePlan(chain.Genesis, copies, new() { ToHeight = copy.Last.Height, Own = own }, WorkProgress.None);
-                return plan.History.Last.Id == copy.Last.Id ? plan.Carried : null;
-            }
-            catch (StoreException)
-            {
-                return null;
-            }
+            var plan = TryPlan(copies, new() { ToHeight = copy.Last.Height, Own = own });
+            return plan?.History.Last.Id == copy.Last.Id ? plan.Carried : null;
         });
+
+    private RestorePlan? TryPlan(ChainCopy[] copies, RestoreOptions options)
+    {
+        try
+        {
+            return new RestorePlan(chain.Genesis, copies, options, WorkProgress.None);
+        }
+        catch (StoreException)
+        {
+            return null;
+        }
+    }
+
+    private Moment Rehearse(Moment copy)
+    {
+        var (current, view) = (copy.Epochs.Latest, Salvage.ViewAt(DateTimeOffset.UnixEpoch.AddYears(55)));
+        var decision = new Salvage(view.Plus(Salvage.Views), copy.Certificate) { IsExact = true, Restores = new([view]) };
+        var draft = new CarriedKeys(current, current, []).Draft(decision, new ValidatorChanges().Make(current), new(), []);
+        return chain.Write(chain.Salvage(copy, draft), revokes: false);
+    }
 }

@@ -24,6 +24,15 @@ internal sealed class StorySteps(StoryChain chain)
         ? [(TimeSpan.Zero, left)]
         : [(TimeSpan.Zero, left), (ClockError, AfterMishap(left)), (-ClockError, AfterMishap(left))];
 
+    /// <summary>The restored members, and the hostile one, which names any block of their epochs.</summary>
+    private static IEnumerable<Member> Drafters(Story story)
+    {
+        var restored = story.Members.Where(one => one.RestoredAt is not null).Distinct().ToList();
+        var others = story.Past.Where(block => block.Path.Length > 1
+            && restored.Exists(one => one.Disk.Epochs == block.Epochs) && !restored.Exists(one => one.Disk == block));
+        return restored.Concat(others.Select(block => new Member(block, block)));
+    }
+
     private static Bounds AfterMishap(Bounds left) => left with { Mishaps = left.Mishaps - 1 };
 
     private static Story Advance(Story story, string step, int[] who, Moment head, Bounds left) =>
@@ -101,6 +110,7 @@ internal sealed class StorySteps(StoryChain chain)
         foreach (var copy in story.Past.Where(copy => copy != chain.First))
         {
             _operators.CheckWarnings(story, copy);
+            _operators.CheckRehearsal(story, copy);
             foreach (var (who, (error, left)) in Groups.SelectMany(_ => Clocks(fewer), (who, clock) => (who, clock)))
             {
                 var (step, floor) = ($"restore {copy} with a clock error of {error}", Salvage.ViewAt(Now(left) + error));
@@ -113,8 +123,7 @@ internal sealed class StorySteps(StoryChain chain)
     }
 
     private IEnumerable<Story> Drafts(Story story) =>
-        from drafter in story.Members.Distinct()
-        where story.Left.Drafts > 0 && drafter.RestoredAt is not null
+        from drafter in story.Left.Drafts > 0 ? Drafters(story) : []
         from clock in Clocks(story.Left with { Drafts = story.Left.Drafts - 1 })
         from draft in _operators.Drafts(story, drafter, Now(clock.Left), clock.Error).Distinct()
         select story.After($"draft file {story.Files.Length} from {drafter.Disk} with a clock error of {clock.Error}, and approve", [], one => one) with

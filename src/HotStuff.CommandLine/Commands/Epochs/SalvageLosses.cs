@@ -15,6 +15,8 @@ internal static class SalvageLosses
         using var copies = new OpenCopies(chain, files, cancellation) { Own = OwnKnowledge.RememberedWith(chain.Genesis) };
         copies.AddOwn(paths);
         var status = await AskAsync(chain, cancellation);
+        if (status is not null && SalvageChoice.WhyNotOwnBlock(salvage, status, replicas) is { } other)
+            throw new ProblemException(other);
         var (epoch, known) = (salvage.From.Statement.Epoch, status?.Epochs ?? EpochMemory.KnownTo(chain.Genesis));
         copies.Report(known.Find(epoch) is null
             ? [$"warning: epoch {epoch.Number} is unknown, so nothing of yours was compared with this salvage"]

@@ -21,6 +21,7 @@ internal sealed class RestorePlan
         (Copies, Epochs) = (copies, ChainCopy.EpochsOf(genesis, copies, options.Own.Memory));
         var blocks = new CombinedBlocks(copies, Epochs, progress);
         _heads = copies.ToDictionary(copy => copy, blocks.HeadsOf);
+        RequireAgreement(options.Own.Extend(EpochChain.TrustedBy(genesis)));
         (Descent, Start) = Choose(blocks, options, progress);
         if (options.ToHeight > Descent.Top.Height)
             throw Failure($"--to-height is {options.ToHeight.Value.Number}, but the copies prove only height {Descent.Top.Height.Number}");
@@ -71,6 +72,15 @@ internal sealed class RestorePlan
 
     public string? WhyNotHead(CertifiedBlock head) => Epochs.History.WhyNotHead(head.Epoch, head.Height, head.Id);
 
+    private void RequireAgreement(EpochChain known)
+    {
+        foreach (var copy in Copies)
+        {
+            if (HeadOf(copy) is { } head && RestoreChoice.WhyDisputed(Epochs, known, copy.Name, head.Certificate, HolderOf) is { } why)
+                throw new StoreException(why);
+        }
+    }
+
     private (Descent, StartingState) Choose(CombinedBlocks blocks, RestoreOptions options, WorkProgress progress)
     {
         var states = new StateChoice(Copies, Epochs.History, options.Trusted, progress);
@@ -104,6 +114,8 @@ internal sealed class RestorePlan
             .Max(copy => copy.Archived);
 
     private string HolderOf(CertifiedBlock head) => Copies.First(copy => _heads[copy].Contains(head)).Name;
+
+    private string HolderOf(EndStatement end) => Copies.First(copy => copy.Handovers.Any(one => one.End.Statement == end)).Name;
 
     private StoreException Failure(string why) =>
         new(string.Join("; ", Copies.Select(copy => copy.Problem).Prepend(WhyNotNewest).Prepend(why).OfType<string>()));

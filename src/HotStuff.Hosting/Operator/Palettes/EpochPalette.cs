@@ -158,13 +158,16 @@ internal sealed class EpochPalette : ICommandPalette
     {
         if (draft.Salvage is not { } salvage)
             return [];
+        var status = await node.Replicas.AskAsync(next: null, cancellation);
+        if (SalvageChoice.WhyNotOwnBlock(salvage, status, [node.Self]) is { } other)
+            throw new CommandProblemException(other);
         var kept = EpochChain.TrustedBy(node.RecentGenesis);
         var remembered = EpochMemory.Of(node.Genesis)?.RecallWithLost() ?? kept;
         return
         [
             .. RestoreChoice.Forgotten(kept, salvage.From, remembered),
             .. RestoreChoice.Revived(draft, remembered),
-            .. SalvageChoice.LossesOf(salvage, await node.Replicas.AskAsync(next: null, cancellation), [node.Self]),
+            .. SalvageChoice.LossesOf(salvage, status, [node.Self]),
         ];
     }
 

@@ -69,7 +69,8 @@ internal sealed class SurvivingCopies(NodeWorld world, SimulatedProcess process)
             return old;
         AddDisks(nodes.FindAll(node => !node.IsByzantine));
         var own = CopyOf("the old backup", Write(old));
-        var options = new RestoreOptions { Trusted = own };
+        // The members remember their epochs, so a copy from before an earlier restore does not stop this one.
+        var options = new RestoreOptions { Trusted = own, Own = new() { Reached = old.Epochs } };
         if (Has(Survivors.WithoutBackup) && Reaches(old, options))
             world.Count("restores without a backup");
         else

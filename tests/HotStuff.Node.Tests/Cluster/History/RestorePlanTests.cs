@@ -78,9 +78,16 @@ public sealed class RestorePlanTests : IDisposable
     }
 
     [Fact]
-    public void A_longer_history_that_a_restore_abandoned_loses()
+    public void A_copy_that_went_on_without_an_unknown_salvage_stops_the_restore() => AssertFails(
+        "rehearsed and real contradict each other, because the first has a salvage of epoch 0, and the second went on without it",
+        () => Plan(BackupOf("real", Blocks), Archive("rehearsed", Chain.Kept, Chain.Restored)));
+
+    [Fact]
+    public void A_longer_history_that_a_remembered_restore_abandoned_loses()
     {
-        var plan = Plan(BackupOf("lost", Blocks), Archive("kept", Chain.Kept, Chain.Restored));
+        var remembered = new RestoreOptions { Own = new() { Reached = Chain.Restored } };
+
+        var plan = Plan(remembered, Chain.First, BackupOf("lost", Blocks), Archive("kept", Chain.Kept, Chain.Restored));
 
         AssertHas(Chain.Kept[2..], plan);
         AssertReports("not used, because height 12 of epoch 0 is not in this chain's history", plan);
