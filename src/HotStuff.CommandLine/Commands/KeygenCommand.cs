@@ -204,6 +204,8 @@ internal sealed class KeygenCommand : HostCommand
         if (keygen.IsFinished())
             return true;
         var state = rounds.Find();
+        if (state is { Terms.Limits.Format.IsLatest: false })
+            throw new ProblemException("this ceremony would found a chain in an old format; start over with a new --exchange and --out");
         var terms = await TermsAsync(arguments, state?.Terms, cancellationToken);
         if (state is null)
             state = keygen.Begin(terms, AddressOf(replica, arguments, terms.Replicas));

@@ -52,6 +52,17 @@ public sealed class DistributedKeygenTests : IDisposable
         Assert.Equal((true, true, blockCommands), (limits.SignedCommands, limits.BatchDigests, limits.MaxBlockCommands));
     }
 
+    [Fact]
+    public async Task A_ceremony_that_began_with_an_old_format_founds_no_chain()
+    {
+        (await RunAsync(1, "--replicas", "2")).Succeeded();
+        var state = Out(1, "replica-1.ceremony");
+        var text = await File.ReadAllTextAsync(state);
+        await File.WriteAllTextAsync(state, text.Replace($"\"typedFormat\": {ProtocolLimits.LatestTypedFormat}", "\"typedFormat\": 4", StringComparison.Ordinal));
+
+        Assert.Contains("would found a chain in an old format", (await RunAsync(1)).FailedWith(1), StringComparison.Ordinal);
+    }
+
     [PlatformFact(Needs.Unix)]
     [UnsupportedOSPlatform("windows")]
     public async Task Only_its_owner_may_read_the_secrets_of_a_waiting_round()
