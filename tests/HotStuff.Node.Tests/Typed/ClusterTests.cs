@@ -1,4 +1,5 @@
 using System.Buffers;
+using HotStuff.Client;
 using HotStuff.Crypto;
 
 namespace HotStuff.Typed.Tests;
@@ -39,9 +40,14 @@ public sealed class ClusterTests
     {
         await using var cluster = await TestCluster.CreateAsync<Old.Shop>(Mixed);
         var shop = new TypedClient(cluster.Client) { Patience = Eventually.Deadline };
-        // Each command takes at least one block, so the first blocks are pruned.
-        for (var commands = 0; commands < 4 * Mixed.Limits.SnapshotBlocks; commands++)
-            await shop.SendAsync(new Old.Stock("tea", 1));
+        var options = new ClientOptions { Genesis = Genesis.Load(cluster.GenesisFile) };
+        // A replica prunes only after two certified checkpoints, and may skip snapshots while it writes one.
+        await Eventually.Holds(async () =>
+        {
+            for (var commands = 0; commands < Mixed.Limits.SnapshotBlocks; commands++)
+                await shop.SendAsync(new Old.Stock("tea", 1));
+            return (await HotStuffClient.AskStatusAsync(options, includeDigest: false, Eventually.Deadline)).Replicas[1]?.Oldest.Number > 1;
+        });
 
         await cluster.WhenSameStateAsync();
         await cluster.KillAsync(1);
