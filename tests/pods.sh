@@ -80,6 +80,8 @@ wait_for_chain() {
 
 key_of() { echo "$work/production/$1/$holder/replica-${1#h-}.key"; }
 
+restore_id_of() { cat "claims/data-$1/node/replica/restore.id"; }
+
 enact() {
   for pod in "${pods[@]}"; do operator epoch approve --yes "$1" --key "$(key_of "$pod")" --genesis genesis.json; done
   operator epoch submit "$1" --genesis genesis.json
@@ -165,6 +167,7 @@ cp "$(newest_backup)" latest.backup
 step 'restore on new volumes'
 each_pod delete_pod
 rm -r claims/*
+restored=()
 for pod in "${pods[@]}"; do
   operator provision --genesis genesis.json --epoch epoch-1.json --key "$(key_of "$pod")" --authority authority.key \
     "${options[@]}" --out "$work/new-$pod"
@@ -172,12 +175,18 @@ for pod in "${pods[@]}"; do
   apply "new-$pod"
   create_pod "$pod"
   execute "$pod.restore" sh restore - --lost-chain < <(cat latest.backup) > logs/restore 2>&1
+  restored+=(--restored "$(restore_id_of "$pod")")
+done
+operator epoch salvage --genesis genesis.json --backup "$work/latest.backup" "${restored[@]}"
+for pod in "${pods[@]}"; do
+  operator epoch approve --yes epoch-2.json --key "$(key_of "$pod")" --genesis genesis.json --restored "$(restore_id_of "$pod")"
+done
+for pod in "${pods[@]}"; do
+  execute "$pod.restore" sh restore --salvage - < <(cat production/operator/epoch-2.json) > logs/restore 2>&1
   start_containers "$pod"
 done
 each_pod wait_until_started
 api_token=$work/new-h-0/h-0/node/api.token
-operator epoch salvage --genesis genesis.json --backup "$work/latest.backup"
-enact epoch-2.json
 wait_for_chain
 check_value first
 check_value second

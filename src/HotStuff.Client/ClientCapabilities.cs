@@ -32,7 +32,7 @@ public sealed class ClientCapabilities
     /// <summary>The latest known epoch.</summary>
     internal Func<Epoch> Epoch { get; init; } = () => default;
 
-    /// <summary>The view of the latest known restore or salvage; 0 if there is none.</summary>
+    /// <summary>The number of the latest known salvage; 0 if there is none.</summary>
     internal Func<long> History { get; init; } = () => 0;
 
     internal SignedSessions Sessions => SignedSessions.Of(Limits());

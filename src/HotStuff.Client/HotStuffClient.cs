@@ -45,7 +45,7 @@ public sealed class HotStuffClient : IHotStuffClient
         Limits = () => _connection.Epochs.Latest.Limits,
         Epoch = () => _connection.Epochs.Latest.Epoch,
         History = () => _connection.EpochsUpTo(_connection.Links.Latest.Epoch).All
-            .LastOrDefault(epoch => epoch.Salvage is not null)?.Salvage?.View.Number ?? 0,
+            .LastOrDefault(epoch => epoch.Salvage is not null)?.Salvage?.Number ?? 0,
         MaxCommandBytesEver = () => _connection.Epochs.All.Max(epoch => epoch.Limits.MaxCommandBytes),
         Member = _ => Task.FromResult(_credentials is null
             ? null

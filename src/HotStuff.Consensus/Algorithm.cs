@@ -115,7 +115,7 @@ internal sealed class Algorithm(
     /// <summary>Learns a QC, however it arrived: keeps the highest (paper: updateQCHigh), and enters the view that it opens.</summary>
     public void Observe(QuorumCertificate certificate)
     {
-        if (admission.Ignores(certificate.View, certificate.Block))
+        if (admission.IgnoresSignatures)
             return;
         if (certificate.Step > safety.HighQc.Step)
         {

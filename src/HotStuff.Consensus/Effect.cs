@@ -144,9 +144,6 @@ internal enum EntryReason
 
     /// <summary>The previous view's timeout certificate.</summary>
     TimeoutCertificate,
-
-    /// <summary>An operator decision (<see cref="Salvage"/>) abandons all views up to this one.</summary>
-    Decision,
 }
 
 /// <summary>Replica timers, at most one of each kind.</summary>

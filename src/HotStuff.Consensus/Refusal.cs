@@ -33,7 +33,7 @@ internal enum Refusal
     /// <summary>The block states wrong leader exclusions.</summary>
     WrongSuspensions,
 
-    /// <summary>The block violates the lock (paper: safeNode), the statuses or a salvage decision.</summary>
+    /// <summary>The block violates the lock (paper: safeNode) or the statuses.</summary>
     ConflictsWithLock,
 
     /// <summary>Already voted for another block.</summary>

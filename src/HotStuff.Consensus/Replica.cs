@@ -34,7 +34,6 @@ internal sealed class Replica
     private readonly BlockClock _clock;
     private readonly Recovery _recovery;
     private readonly RecoverySteps _recoverySteps;
-    private readonly SalvageRules _salvage;
     private readonly EpochEnding _ending;
     private readonly OneRoundViewChange _oneRound;
 
@@ -67,19 +66,18 @@ internal sealed class Replica
         _leadership = new Leadership(Setup, _safety, _pacemaker, _tree);
         _missing = new MissingBlocks(Setup, _tree, _outbox);
         _clock = new BlockClock(committee, options, _safety, _tree);
-        _salvage = new SalvageRules(rules, _safety, _tree);
-        _recovery = new Recovery(committee, Self, rules, options.Pacemaker, _safety, _salvage, _outbox, recovered);
+        _recovery = new Recovery(committee, Self, rules, options.Pacemaker, _safety, _outbox, recovered);
         _oneRound = new OneRoundViewChange(
-            committee, Self, rules, leaders, _safety, _pacemaker, _tree, _clock, _salvage, _outbox, recovered.Ancestors);
+            committee, Self, rules, leaders, _safety, _pacemaker, _tree, _clock, _outbox, recovered.Ancestors);
 
         var mempool = new Mempool(MempoolBounds.Of(options, committee));
         var forwarding = new Forwarding(committee, Self, options, mempool, _tree, _pacemaker, _outbox);
-        _pool = new CommandPool(Setup, _safety, _pacemaker, _tree, mempool, _leadership, forwarding, _salvage, _outbox);
-        _ending = new EpochEnding(Setup, _safety, _tree, mempool, _missing, _recovery, _salvage, _outbox);
-        _committer = new Committer(_pacemaker, _tree, _pool, _missing, _ending, _salvage, _outbox);
+        _pool = new CommandPool(Setup, _safety, _pacemaker, _tree, mempool, _leadership, forwarding, _outbox);
+        _ending = new EpochEnding(Setup, _safety, _tree, mempool, _missing, _recovery, _outbox);
+        _committer = new Committer(_pacemaker, _tree, _pool, _missing, _ending, _outbox);
 
         _votes = new VoteExchange(Setup, _safety, _pacemaker, _tree, _leadership, _recovery.Held, _outbox);
-        _viewChange = new ViewChange(Setup, _safety, _pacemaker, _leadership, _votes, _recovery, _salvage, _oneRound, _outbox);
+        _viewChange = new ViewChange(Setup, _safety, _pacemaker, _leadership, _votes, _recovery, _oneRound, _outbox);
         _viewTimer = new ViewTimer(
             Setup, _safety, _pacemaker, _tree, _leadership, _pool, _votes, _viewChange, _recovery, _oneRound, _outbox);
         _wait = new LeaderWait(Setup, _pacemaker, _tree, _leadership, _pool, _votes, _outbox);
@@ -89,15 +87,14 @@ internal sealed class Replica
         _relay = new ProposalRelay(Setup, _pacemaker, _tree, _leadership, Debts, _missing, _votes, _pool, _outbox);
 
         var admission = new BlockAdmission(
-            Setup, _safety, _pacemaker, _tree, _clock, _leadership, Debts, _abstention, _ending, _recovery, _salvage, _oneRound, _outbox);
-        var voter = new Voter(Setup, _safety, _tree, _clock, admission, _abstention, _recovery, _salvage, _outbox);
+            Setup, _safety, _pacemaker, _tree, _clock, _leadership, Debts, _abstention, _ending, _recovery, _oneRound, _outbox);
+        var voter = new Voter(Setup, _safety, _tree, _clock, admission, _abstention, _recovery, _outbox);
         var proposer = new Proposer(
-            Setup, _safety, _pacemaker, _tree, _clock, _leadership, _wait, _pool, admission, _missing, _recovery, _salvage, _oneRound,
-            _outbox);
+            Setup, _safety, _pacemaker, _tree, _clock, _leadership, _wait, _pool, admission, _missing, _recovery, _oneRound, _outbox);
         _algorithm = new Algorithm(
             rules, _safety, _pacemaker, _tree, proposer, admission, voter, _votes, _committer, _viewChange, _missing, _pool, _outbox);
         _recoverySteps = new RecoverySteps(
-            Setup, _safety, _pacemaker, _tree, _leadership, _algorithm, _votes, _viewChange, _recovery, _salvage, _outbox);
+            Setup, _safety, _pacemaker, _leadership, _algorithm, _votes, _viewChange, _recovery, _outbox);
     }
 
     /// <summary>Own id.</summary>
@@ -135,7 +132,7 @@ internal sealed class Replica
         Epoch = Committee.Epoch,
         CommittedView = _tree.Root.View,
         IsRemembering = _recovery.IsRunning,
-        Floor = _salvage.Views.RestoredAt ?? (_safety.IsBelowFloor ? _safety.Record.Floor : null),
+        Floor = _safety.IsBelowFloor ? _safety.Record.Floor : null,
         ClockDifference = _clock.Difference,
         HasAbandonedCommands = Options.Limits.BoundsBlockAge && _tree.HasAbandonedCommands(_safety.HighQc.Block, _pacemaker.View),
         OldestPending = _pool.Mempool.Oldest,
@@ -152,10 +149,10 @@ internal sealed class Replica
         OwnBytes = _pool.Mempool.OwnBytes,
     };
 
-    /// <summary>
-    /// Highest QC with a locally available block: the salvage point if higher blocks are lost. May be null after a checkpoint.
-    /// </summary>
-    public QuorumCertificate? HighestCertified => _salvage.HighestCertified;
+    /// <summary>The highest QC whose block this replica has, where a backup ends. May be null after a checkpoint.</summary>
+    public QuorumCertificate? HighestCertified => _tree.Justifies.Append(_safety.Lock).Append(_safety.HighQc)
+        .Where(certificate => certificate.Statement.Phase != Phase.Status && _tree.Find(certificate.Block) is not null)
+        .MaxBy(certificate => certificate.Step);
 
     internal ProtocolSetup Setup { get; }
 
@@ -180,7 +177,7 @@ internal sealed class Replica
     internal SafetyRecord Persisted => _outbox.Persisted;
 
     /// <summary>Null while the replica cannot vouch for linearizable queries. Valid once the replica has started.</summary>
-    internal ReadIndex? ReadIndex => IsValidator && !_recovery.IsRunning && _salvage.Decision is null
+    internal ReadIndex? ReadIndex => IsValidator && !_recovery.IsRunning
         ? Consensus.ReadIndex.Of(_safety.Record, _tree, Setup.Rules)
         : null;
 
@@ -226,17 +223,14 @@ internal sealed class Replica
     {
         if (_ending.IsOver)
             return [];
-        if (_salvage.Views.Admits(happened))
-            Dispatch(happened);
+        Dispatch(happened);
 
         // Any event can enable these steps, so they run after each one.
         // 1. The epoch's end comes first, because nothing may be signed after it.
-        // 2. A salvage can end recovery and change view and highest QC, which voting and proposing read.
-        // 3. Vote and proposal exclude each other, so their order is free: the vote needs a QC of this view, the proposal an earlier one.
-        // 4. The timers come last, because they depend on the resulting view, complaint, mempool and tree.
+        // 2. Vote and proposal exclude each other, so their order is free: the vote needs a QC of this view, the proposal an earlier one.
+        // 3. The timers come last, because they depend on the resulting view, complaint, mempool and tree.
         if (_ending.TryEnd())
             return _outbox.Drain();
-        _recoverySteps.FollowSalvage();
         if (_abstention.TakeOutvoted() is { } outvoted)
             _algorithm.VoteFor(outvoted);
         _algorithm.VoteForCertified();

@@ -8,7 +8,6 @@ internal sealed class CertificateLedger(Func<Epoch, IProtocolRules> rules)
     private readonly Dictionary<(Epoch Epoch, View View), BlockId> _certified = [];
     private readonly Dictionary<BlockId, Block> _blocks = [];
     private readonly HashSet<BlockId> _decided = [];
-    private readonly HashSet<View> _chosen = [];
     private readonly List<(View View, EntryReason Reason)> _opened = [];
 
     public void Note(ReplicaEvent happened)
@@ -45,14 +44,6 @@ internal sealed class CertificateLedger(Func<Epoch, IProtocolRules> rules)
             case ReplicaEvent.BlocksFetched fetched:
                 Note(fetched.Blocks);
                 break;
-            case ReplicaEvent.CommandsArrived { Batches: [var change] } when EpochChange.IsChange(change):
-                if (EpochChange.SalvageOf(change) is { From: var from })
-                {
-                    Certified(from);
-                    _chosen.Add(rules(from.Statement.Epoch).ViewOpenedBy(from));
-                }
-
-                break;
             default:
                 break;
         }
@@ -60,8 +51,8 @@ internal sealed class CertificateLedger(Func<Epoch, IProtocolRules> rules)
 
     public void Note(Block block) => _blocks[block.Id] = block;
 
-    /// <summary>Whether a certificate in the last event, or in any earlier salvage decision, opens the view.</summary>
-    public bool LastOpened(View view, EntryReason reason) => _opened.Contains((view, reason)) || _chosen.Contains(view);
+    /// <summary>Whether a certificate in the last event opens the view.</summary>
+    public bool LastOpened(View view, EntryReason reason) => _opened.Contains((view, reason));
 
     /// <summary>
     /// Checks the commit rule independently of the protocol code. An epoch's closing block may commit through a descendant that never

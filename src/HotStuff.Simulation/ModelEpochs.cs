@@ -19,13 +19,8 @@ internal sealed class ModelEpochs(Committee committee) : IEpochChanges
     /// Creates a fully approved change from <paramref name="committee"/> to <paramref name="validators"/>, which must be in ascending
     /// order.
     /// </summary>
-    public static CommandBatch Create(
-        Committee committee, ImmutableArray<ReplicaId> validators, string protocol, Salvage? salvage = null) =>
-        Create(committee, validators, protocol, blockCommands: null, salvage);
-
-    /// <summary>A null <paramref name="blockCommands"/> keeps the limit.</summary>
-    internal static CommandBatch Create(
-        Committee committee, ImmutableArray<ReplicaId> validators, string protocol, int? blockCommands, Salvage? salvage = null)
+    /// <remarks>A null <paramref name="blockCommands"/> keeps the limit.</remarks>
+    public static CommandBatch Create(Committee committee, ImmutableArray<ReplicaId> validators, string protocol, int? blockCommands = null)
     {
         var next = new Committee(committee.Chain, committee.Epoch.Next, validators) { Resilience = ProtocolRules.ResilienceOf(protocol) };
         var buffer = new byte[Head + (4 * validators.Length) + (blockCommands is null ? 0 : 4)];
@@ -37,8 +32,7 @@ internal sealed class ModelEpochs(Committee committee) : IEpochChanges
             writer.Int32(validator.Index);
         if (blockCommands is { } max)
             writer.Int32(max);
-        return EpochChange.Create(
-            next.Epoch, (byte[])[.. buffer, .. Approve(committee, buffer), .. Approve(next, buffer)], salvage: salvage);
+        return EpochChange.Create(next.Epoch, (byte[])[.. buffer, .. Approve(committee, buffer), .. Approve(next, buffer)]);
     }
 
     /// <summary>Decodes a change; null if invalid.</summary>

@@ -80,31 +80,10 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
         new(
             "a change needs no approval",
             Verifier,
-            "_changes?.IsApproved(change) != true",
-            "_changes is null",
+            "_changes?.IsApproved(change) == true",
+            "_changes is not null",
             ["forgeries model"],
             ["Authentic"]),
-        new(
-            "the floor blocks a salvage",
-            "src/HotStuff.Consensus/Epochs/SalvageRules.cs",
-            "safety.ReplaceLostLock(salvage.From.View);",
-            "_ = salvage;",
-            ["decision of operators chained"],
-            Standstill),
-        new(
-            "a salvage is not forwarded to other replicas",
-            "src/HotStuff.Consensus/Epochs/PendingChange.cs",
-            "forwarding.ForwardChange(peer, change, _copies);",
-            "_ = peer;",
-            ["decision of operators chained"],
-            Standstill),
-        new(
-            "a complaint about the last view that a salvage skipped is rejected",
-            "src/HotStuff.Consensus/Pacemaking/ViewChange.cs",
-            "|| salvage.IsLastSkipped(view)",
-            "",
-            ["decision of operators chained"],
-            Standstill),
     ];
 
     public static TheoryData<string> Names => NamesOf(Mutants);

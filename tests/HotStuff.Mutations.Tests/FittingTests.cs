@@ -6,5 +6,5 @@ namespace HotStuff.Mutations.Tests;
 public sealed class FittingTests
 {
     [Fact]
-    public void Every_mutant_changes_text_that_is_in_the_sources() => Assert.Empty(AllMutants.Misfits);
+    public void Every_mutant_changes_text_that_is_in_the_sources() => Assert.False(AllMutants.Misfits.Any(), string.Join('\n', AllMutants.Misfits));
 }

@@ -70,7 +70,7 @@ public sealed class LeaderMutations(ITestOutputHelper output) : MutationTests(ou
         new(
             "exclusions are not verified",
             BlockAdmission,
-            "if (!HasRightExclusions(block, parent))",
+            "if (!isCertified && !HasRightExclusions(block, parent))",
             "if (false)",
             ["everybody excluded"],
             ["NeverThrows"]),

@@ -15,8 +15,7 @@ internal static class MembershipMutants
 
     public static readonly Mutant[] All =
     [
-        Of("another history is certified", Value, "|| proven.ForkWith(Chain) is not null", ""),
-        Of("a restored replica certifies the lost epochs", Value, "skipsRestore ||", ""),
+        Of("another history is certified", Value, "proven.ForkWith(Chain) is not null ||", ""),
         Of("certified keys outlast their history", Value, "Certified?.ForkWith(longer) is null ? Certified : null", "Certified"),
         Of("a past epoch is certified", Value, "|| proven.Latest.Epoch <= Current.Epoch", ""),
         Of("an older proof replaces a newer one", Value, "proven.Latest.Epoch <= Certified?.Latest.Epoch", "false"),

@@ -60,20 +60,6 @@ public sealed class OneRoundMutations(ITestOutputHelper output) : MutationTests(
             Hunts,
             ["EventualCommit"]),
         new(
-            "after a salvage, statuses of replicas that lost their votes choose a block below the certified one",
-            Statuses,
-            "if (salvage.Covers(view) &&",
-            "if (false &&",
-            ["decision of operators about what nobody remembers"],
-            ["CommitsLinear", "EventualCommit", "NeverThrows"]),
-        new(
-            "after a salvage, a proposal that bypasses the statuses is rejected",
-            "src/HotStuff.Consensus/Voting/BlockAdmission.cs",
-            "|| salvage.BypassesStatuses(block)) && block.View",
-            ") && block.View",
-            ["worlds of salvages fast"],
-            ["EventualCommit"]) { FirstSeed = 266 },
-        new(
             "a time that another honest replica voted for is rejected",
             "src/HotStuff.Consensus/Pacemaking/BlockClock.cs",
             "(tolerances * options.ClockTolerance)) || block.Time <= _latestVoted",

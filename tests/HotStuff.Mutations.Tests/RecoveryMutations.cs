@@ -21,7 +21,7 @@ public sealed class RecoveryMutations(ITestOutputHelper output) : MutationTests(
         new(
             "signatures that others hold do not raise the floor",
             Safety,
-            "Floor = atMost < floor ? atMost.Value : floor",
+            "Floor = new View(Decisions.FloorAbove(highest.Number))",
             "Floor = View.Genesis",
             ["restored copy chained"],
             ["VotesMonotone"]),

@@ -118,7 +118,7 @@ public sealed class RedundantRuleTests
             "The block is fetched once it is certified. The rule avoids losing a vote."),
         new(
             "the other replicas stay idle while a replica is below its floor",
-            new Change("src/HotStuff.Consensus/Safety/Recovery.cs", "if (isReachable && floor > _floorOfPeers)", "if (false)"),
+            new Change("src/HotStuff.Consensus/Safety/Recovery.cs", "if (floor > _floorOfPeers)", "if (false)"),
             ["a new disk chained"],
             "The replica's complaints wake the others. The rule saves a timeout."),
         new(

@@ -1,6 +1,7 @@
 # All validators are lost, and are restored at new addresses from the last backup, the copies of the archives and any observer.
 
 restores=0
+declare -A restore_ids
 
 addresses_of() {
   local owner entries=()
@@ -23,6 +24,7 @@ event_restore() {
   succeeds alpha hotstuff addresses --genesis genesis.json --move "$(addresses_of "${validators[@]}")" --out moved.json
   adopt_genesis alpha moved.json
   combine_copies
+  restore_ids=()
   for owner in "${members[@]}"; do
     destroy_machine "$owner"
     provision "$owner"
@@ -33,10 +35,12 @@ event_restore() {
     deliver_genesis "$owner"
     $keeps_observers || { as "$owner" rm -r machine/node/data && restore_data "$owner"; }
   done
+  salvage
   start_silence
+  note resuming
   start "${members[@]}" "${observers[@]}"
   return_with_lost_blocks
-  salvage
+  adopt_restored_epoch
   rejoin_with_empty_disk
   back_up alpha
 }
@@ -111,20 +115,28 @@ combine_copies() {
 restore_data() {
   succeeds "$1" hotstuff restore latest.backup --genesis genesis.json --data machine/node/data --lost-chain
   says "$announcement"
+  restore_ids["$1"]=$(found_in_said 'The id of this restore is ([0-9a-f-]+)')
 }
 
 salvage() {
-  local owner
-  for owner in "${members[@]}"; do
-    eventually "$owner responds" responds "$owner"
+  local owner named=()
+  for owner in "${!restore_ids[@]}"; do
+    named+=(--restored "${restore_ids[$owner]}")
   done
-  eventually 'the restored replicas wait for the salvage' status_shows "map(select(.condition == \"awaits_salvage\")) | length >= ${#members[@]}"
-  succeeds alpha hotstuff epoch salvage --genesis genesis.json --backup latest.backup
+  succeeds alpha hotstuff epoch salvage --genesis genesis.json --backup latest.backup "${named[@]}"
   hold_draft alpha
-  approve "${members[@]}"
+  for owner in "${members[@]}"; do
+    approve_with "$owner" "$(key_of "$owner")" --restored "${restore_ids[$owner]}"
+  done
   says 'all later blocks are lost'
-  note resuming
-  submit
-  deliver_genesis "${members[@]}" "${observers[@]}"
+  for owner in "${!restore_ids[@]}"; do
+    hand_draft_to "$owner"
+    succeeds "$owner" hotstuff restore --salvage "$draft_file" --genesis genesis.json --data machine/node/data
+  done
+}
+
+adopt_restored_epoch() {
   wait_until_ready "${members[@]}" "${observers[@]}"
+  adopt_next_epoch
+  deliver_genesis "${members[@]}" "${observers[@]}"
 }

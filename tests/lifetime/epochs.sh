@@ -19,10 +19,10 @@ hand_draft_to() {
   holder=$1
 }
 
-# approve_with OWNER KEY_FILE
+# approve_with OWNER KEY_FILE [OPTION...]
 approve_with() {
   hand_draft_to "$1"
-  succeeds "$1" hotstuff epoch approve "$draft_file" --key "$2" --genesis genesis.json --digest "$digest"
+  succeeds "$1" hotstuff epoch approve "$draft_file" --key "$2" --genesis genesis.json --digest "$digest" "${@:3}"
 }
 
 approve() {
@@ -34,6 +34,10 @@ approve() {
 
 submit() {
   succeeds "$holder" hotstuff epoch submit "$draft_file" --genesis genesis.json --wait 120s
+  adopt_next_epoch
+}
+
+adopt_next_epoch() {
   epoch=$((epoch + 1))
   succeeds alpha hotstuff epoch status --genesis genesis.json --genesis-out recent.json --json replicas.json
   adopt_genesis alpha recent.json

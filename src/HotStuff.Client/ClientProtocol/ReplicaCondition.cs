@@ -1,6 +1,7 @@
 namespace HotStuff.Client;
 
 /// <summary>Whether a replica can take part, or why not. These numbers go over the wire, so a replica cannot choose the words.</summary>
+/// <remarks>13 and 18 are reserved.</remarks>
 internal enum ReplicaCondition
 {
     Ready = 1,
@@ -17,12 +18,10 @@ internal enum ReplicaCondition
     TooFewPeers = 10,
     SilentPeers = 11,
     Recovering = 12,
-    AwaitsSalvage = 13,
     LostVotes = 14,
     WrongClock = 15,
     Behind = 16,
     Stalled = 17,
-    InSalvage = 18,
 
     /// <summary>The replica has been waiting, but not for long enough to call it <see cref="Stalled"/>.</summary>
     NoProgress = 19,

@@ -36,7 +36,7 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
         get
         {
             // A chain that is halted already loses nothing through the replicas that are down.
-            var isRunning = next.Salvage is null && Reports.Count(one => one.Report is null) <= Current.Committee.MaxFaulty;
+            var isRunning = Reports.Count(one => one.Report is null) <= Current.Committee.MaxFaulty;
             var missing = Checked.Where(one => (isRunning && one.Report is null) || Unsupported(one.Report) is not null)
                 .Select(one => one.Replica)
                 .Where(next.Committee.Contains)
@@ -52,35 +52,6 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
         }
     }
 
-    /// <summary>Why too few replicas would follow a salvage, and what to do; null if enough would.</summary>
-    public string? WhyNotRestored
-    {
-        get
-        {
-            if (next.Salvage is not { } salvage)
-                return null;
-            var beyond = Reports.Where(one => salvage.IsExact && IsBeyond(salvage, one.Report)).Select(one => one.Replica).ToList();
-            var others = SalvageChoice.ReportsOf(status).ExceptBy(SalvageChoice.Followers(salvage, status), one => one.Replica).ToList();
-            if (Math.Max(beyond.Count, others.Count) <= Current.Committee.MaxFaulty)
-                return null;
-            // Later blocks come first, because a restore would overwrite them.
-            if (beyond.Count > 0)
-            {
-                return beyond is [var one]
-                    ? $"{one} has later blocks than the backup: to keep those, stop it, and name its data directory as a copy; "
-                        + "to give them up, restore it with --lost-chain; then draft again"
-                    : $"{string.Join(", ", beyond)} have later blocks than the backup: to keep those, stop these replicas, and name their "
-                        + "data directories as copies; to give them up, restore these replicas with --lost-chain; then draft again";
-            }
-
-            var names = string.Join(", ", others.Select(report => report.Replica));
-            var why = others.Exists(SalvageChoice.IsRestored)
-                ? $"it was not drafted for the last restore of {names}"
-                : $"{names} did not report a restore";
-            return $"{why}, so they would ignore the salvage: draft it again when all replicas are restored with --lost-chain and running";
-        }
-    }
-
     /// <summary>Why a new validator that runs may not have the state yet; null if all of them have it.</summary>
     /// <remarks>Only among the reports of a quorum is the chain's height bounded from both sides by honest ones.</remarks>
     public string? WhyNotCaughtUp =>
@@ -90,9 +61,6 @@ internal sealed class EpochReadiness(ChainStatus status, EpochConfiguration next
         : status.Followers.Any(follower => follower.Status is not null) && status.WhyUnconfirmed is { } doubt
             ? $"it is unknown whether the new replicas have caught up: {doubt}"
         : null;
-
-    private bool IsBeyond(Salvage salvage, NodeStatus? report) => report?.HighestCertified is { View: var view } highest
-        && highest.Statement.Epoch == Current.Epoch && view > salvage.From.View && view < Salvage.FirstView;
 
     private bool LacksRules(NodeStatus? report) =>
         next.StateMachineVersion > Current.StateMachineVersion && report?.RulesVersion < next.StateMachineVersion;

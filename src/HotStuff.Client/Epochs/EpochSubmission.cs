@@ -87,8 +87,6 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
                 var state = halted is not null ? $"has begun, but {halted}"
                     : status.WhyOutdated is { } unproven ? $"may have begun: {unproven}"
                     : status.Replicas.All(replica => replica is null) ? "may have begun, but no replica answers"
-                    : next.Configuration.Salvage is not null
-                        ? $"has not begun within {bound.TotalSeconds:0} s; if a quorum runs and it does not begin, draft the salvage again"
                     : $"has not begun within {bound.TotalSeconds:0} s; it may still begin when a quorum runs, so keep its new keys";
                 return new EpochOutcome(EpochStage.Submitted, status, $"epoch {Epoch.Number} {state}");
             }
@@ -124,8 +122,6 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
             return await InviteAsync(status, missing, cancellation);
 
         var readiness = new EpochReadiness(status, next.Configuration);
-        if (readiness.WhyNotRestored is { } ignored)
-            return new EpochOutcome(EpochStage.Rejected, status, ignored);
         if (!Force)
         {
             // Give all reasons at once: one replica's claim can make the operator use Force, which skips the other checks too.
@@ -148,7 +144,8 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
     }
 
     private string? WhyNotProposed(ChainStatus status) =>
-        status.WhyOutdated
+        (next.Configuration.Salvage is null ? null : EpochRules.SalvageIsOffline)
+        ?? status.WhyOutdated
         ?? (status.Replicas.All(replica => replica is null) ? "no replica answers" : null)
         ?? EpochRules.WhyNot(status.Configuration, next.Configuration);
 

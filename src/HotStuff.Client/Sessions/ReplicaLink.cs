@@ -34,7 +34,6 @@ internal sealed class ReplicaLink(
     private volatile Connection? _connection;
     private volatile FrameSender? _sender;
     private volatile Asked? _asked;
-    private volatile Welcome? _lastWelcome;
     private long _claimedEpoch;
     private long _repliedAt;
     private volatile bool _isWithinFrame;
@@ -86,10 +85,7 @@ internal sealed class ReplicaLink(
 
     public Welcome? Welcome => _connection?.Welcome;
 
-    public HistoryClaim Claim => new(Target, IsUp, ClaimedEpoch, HistoryMarks.In(Welcome))
-    {
-        RestoredIn = _lastWelcome is { IsRestored: true } last ? WireValues.Epoch(last.Epoch) : null,
-    };
+    public HistoryClaim Claim => new(Target, IsUp, ClaimedEpoch, HistoryMarks.In(Welcome));
 
     /// <summary>The last attempt's rejection, or null.</summary>
     public Refused? Refusal { get; private set; }
@@ -412,7 +408,6 @@ internal sealed class ReplicaLink(
         Silence.End();
         Volatile.Write(ref _claimedEpoch, WireValues.Epoch(welcome.Epoch).Number);
         _connection = new Connection(sender, welcome);
-        _lastWelcome = welcome;
         handler.LinkUp(this);
         _attempts.First.TrySetResult();
         return true;

@@ -16,9 +16,6 @@ internal sealed class EpochOperations(
     ActorSystem system,
     Func<PeersSnapshot> peers)
 {
-    private const string InventedSalvage =
-        "its salvage has no valid certificate of this chain: create the file again with hotstuff epoch salvage";
-
     private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ExpiryInterval = TimeSpan.FromMinutes(10);
 
@@ -48,16 +45,9 @@ internal sealed class EpochOperations(
 
     public (NextEpoch Approved, string? NewKeyFile) Approve(NextEpoch next, string file)
     {
-        var known = epochs.Now;
-        var current = known.Current;
+        var current = epochs.Now.Current;
         if ((EpochRules.WhyNot(current, next.Configuration) ?? WhyNotKnown(next)) is { } problem)
             throw new ConfigurationProblemException($"{file}: {problem}");
-        if (next.Configuration.Salvage is { From: var from }
-            && known.History.Latest.Verify(new Unverified<QuorumCertificate>(from)).Value is null)
-        {
-            throw new ConfigurationProblemException($"{file}: {InventedSalvage}");
-        }
-
         if (next.Configuration.Find(self) is null && current.Find(self) is null)
         {
             throw new ConfigurationProblemException(
@@ -88,7 +78,7 @@ internal sealed class EpochOperations(
             return wrong;
         next = next.WithValidApprovals(current);
         if (next.Problem(current) is not { } missing)
-            return MissingKeys(next) ?? Submit(next, known, consensus);
+            return MissingKeys(next) ?? Submit(next, current, consensus);
         if (next.ApprovedBy(current).Count == 0)
             return missing;
         Objection? declined = Update(current, consensus, pending => pending.Offer(next, _time.GetElapsedTime(0)));
@@ -129,19 +119,8 @@ internal sealed class EpochOperations(
         }
     }
 
-    private Objection? Submit(NextEpoch next, Membership known, IActorRef consensus)
+    private Objection? Submit(NextEpoch next, EpochConfiguration current, IActorRef consensus)
     {
-        var current = known.Current;
-        var change = next.ToChange(current.Limits);
-        if (next.Configuration.Salvage is not null
-            && known.History.Latest.Verify(new Unverified<CommandBatch>(change)).Value is null)
-        {
-            return InventedSalvage;
-        }
-
-        if (next.Configuration.Salvage is { IsExact: true } && known.Restored != current.Epoch)
-            return "it continues a restored chain, but this replica was not restored with --lost-chain";
-
         // Without its new validators connected, the epoch might have no quorum.
         var absent = next.Configuration.Validators.Where(one => current.Find(one.Replica) is null && !IsConnected(one)).ToList();
         var now = _time.GetElapsedTime(0);
@@ -151,7 +130,7 @@ internal sealed class EpochOperations(
         if (absent.Count > 0)
             return Objection.OfNewValidators(EpochWarnings.Names(absent, new OwnerNames(next.Configuration.Limits.Owners)));
 
-        consensus.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([change], IsForwarded: false)));
+        consensus.Tell(new ClientEvent(new ReplicaEvent.CommandsArrived([next.ToChange(current.Limits)], IsForwarded: false)));
         return null;
     }
 
@@ -186,8 +165,8 @@ internal sealed class EpochOperations(
         signer?.Problem is not null || epochs.Keys.FindsKeysOf(next.Configuration) ? null : Objection.OfNewKeys(self);
 
     /// <summary>Why this binary cannot take part in an epoch; null if it can.</summary>
-    private string? WhyNotKnown(NextEpoch next) => next.Configuration.StateMachineVersion <= epochs.LatestVersion
-        ? WhyOtherMachine(next.Configuration.Limits.StateMachine)
+    private string? WhyNotKnown(NextEpoch next) => next.Configuration.Salvage is not null ? EpochRules.SalvageIsOffline
+        : next.Configuration.StateMachineVersion <= epochs.LatestVersion ? WhyOtherMachine(next.Configuration.Limits.StateMachine)
         : $"the binary of {self} supports the state machine's rules up to version {epochs.LatestVersion}, "
             + $"not {next.Configuration.StateMachineVersion}: upgrade it first";
 

@@ -44,9 +44,6 @@ internal sealed record Membership
     /// <summary>The epochs that the peers' client ports have proven, if this node had to ask there.</summary>
     public EpochChain? Certified { get; private init; }
 
-    /// <summary>The epoch in which the owner has restored this node with <c>--lost-chain</c>, if the process started in it.</summary>
-    public Epoch? Restored { get; private init; }
-
     /// <summary>The validators that have a new key in the current epoch, and have not used it yet.</summary>
     public ImmutableHashSet<ReplicaId> Renewing { get; private init; } = [];
 
@@ -98,10 +95,10 @@ internal sealed record Membership
         Math.Max(Totals.MaxFrameBytesFrom(Current.Epoch), Next is { } next ? WireLimits.MaxFrameBytes(next.Limits) : 0);
 
     /// <summary>Starts a node in its store's epoch. A genesis file with later epochs also serves as its epoch file.</summary>
-    public Membership Start(ReplicaId self, Epoch stored, EpochConfiguration? file, Epoch? restored)
+    public Membership Start(ReplicaId self, Epoch stored, EpochConfiguration? file)
     {
         var prepared = Trusted > (file?.Epoch ?? Epoch.Genesis) ? Chain.Find(Trusted) : file;
-        return Derive(this with { Self = self, Prepared = prepared, Restored = restored }).Enter(stored);
+        return Derive(this with { Self = self, Prepared = prepared }).Enter(stored);
     }
 
     /// <summary>Appends the next epoch, and forgets certified epochs of another history. Null if the handover is invalid.</summary>
@@ -128,9 +125,7 @@ internal sealed record Membership
     /// <summary>Accepts the keys of proven epochs until the replica gets there. Null if it has, or if they are of a lost history.</summary>
     public Membership? Certify(EpochChain proven)
     {
-        // An old disk can still prove the epochs that a restore gives up.
-        var skipsRestore = Restored == Current.Epoch && proven.Find(Current.Epoch.Next)?.Salvage is null;
-        if (skipsRestore || proven.ForkWith(Chain) is not null || proven.Latest.Epoch <= Current.Epoch)
+        if (proven.ForkWith(Chain) is not null || proven.Latest.Epoch <= Current.Epoch)
             return null;
         return proven.Latest.Epoch <= Certified?.Latest.Epoch ? this : Derive(this with { Certified = proven });
     }

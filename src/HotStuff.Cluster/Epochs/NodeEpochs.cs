@@ -33,8 +33,7 @@ internal sealed class NodeEpochs
             ?? throw new StoreException(
                 "the store has blocks of an epoch but not that epoch's start, which happens after running a binary that does not support "
                 + "the epoch: move the data directory away, and the replica fetches the state from the others");
-        var restored = RestoredStore.LostEpochOf(store.LoadRecord());
-        known.Update(now => now.Start(signer.Replica, stored.Epoch, next, restored));
+        known.Update(now => now.Start(signer.Replica, stored.Epoch, next));
         if (settings.MovedTo is { } ignored && Now.IsObserver)
             throw SettingsReader.Refused("moved-to", ignored, "nothing, because observers cannot announce a move: use hotstuff addresses");
     }

@@ -27,7 +27,6 @@ internal sealed class ReplicaEpochs(
     private readonly Succession _succession = SuccessionOf(self, factory.Known.Chain);
     private readonly HashSet<ReplicaId> _disputing = [];
     private readonly PeerHistories _histories = new();
-    private readonly SafetyRecord? _firstRecord = store.LoadRecord();
     private Epoch _current = first.Configuration.Epoch;
     private (Epoch Epoch, TimeSpan First, TimeSpan Last)? _askedWitnesses;
 
@@ -49,8 +48,6 @@ internal sealed class ReplicaEpochs(
 
     private ReplicaChoice Choice => new(self, factory.Known.Chain)
     {
-        RestoredAt = _firstRecord?.Epoch == factory.Known.Chain.Latest.Epoch ? SalvageViews.RestoreIn(_firstRecord) : null,
-        RestoredTo = _firstRecord?.HighQc.Block,
         HasVoted = store.LoadRecord()?.LastVote is not null,
         Expected = Expected,
     };

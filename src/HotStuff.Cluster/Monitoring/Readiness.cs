@@ -1,6 +1,5 @@
 using System.Globalization;
 using HotStuff.Client;
-using HotStuff.Consensus;
 using static HotStuff.Client.ReplicaCondition;
 
 namespace HotStuff.Cluster;
@@ -62,10 +61,6 @@ internal sealed record Readiness(FormattableString? Problem, ReplicaCondition Co
 
         if (protocol.IsRemembering)
             return new($"it asks the others what it signed before, and votes for nothing until they have answered", Recovering);
-        if (protocol.Floor >= Salvage.FirstView)
-            return new($"it was restored with the whole chain, and waits for the owners to approve a salvage", AwaitsSalvage);
-        if (IsInSalvage(status))
-            return new($"it follows a salvage, and orders no commands until the next epoch begins", InSalvage);
         if (protocol.Floor is { } floor)
             return new($"it has forgotten votes, and votes again when there is a certificate above view {floor.Number}", LostVotes);
         if (protocol.ClockDifference is { } others && others > TimeSpan.Zero)
@@ -84,9 +79,6 @@ internal sealed record Readiness(FormattableString? Problem, ReplicaCondition Co
             return new($"commands have waited for {stalled.TotalSeconds:0} s, and nothing was committed", Stalled);
         return Ready;
     }
-
-    /// <summary>Whether the replica has skipped to the views of a salvage, from which only the next epoch leads back.</summary>
-    public static bool IsInSalvage(NodeStatus status) => status.View >= Salvage.FirstView.Previous;
 
     /// <summary>The condition for clients. It includes silent peers, which may tell the same client that they are ready.</summary>
     public static ReplicaCondition ConditionOf(IOperatedNode node, NodeReport report)

@@ -55,7 +55,6 @@ internal sealed class ClientPort(NodeSettings settings, Genesis genesis, OpenedN
             {
                 History = () => epochs.Known.Chain,
                 Largest = () => epochs.Now.Totals.Largest,
-                Restored = epochs.Now.Restored,
                 Withdraw = encoded => drafts.Withdraw(encoded, actors.Consensus),
             },
         };

@@ -51,8 +51,7 @@ internal static class SigningRefusals
         SigningRefusal.AlreadyProposed => "the replica has proposed in this view or a later one",
         SigningRefusal.OtherCheckpoint => "the replica has signed another snapshot at this height",
         SigningRefusal.OldCheckpoint => "the replica has signed many later snapshots",
-        SigningRefusal.OtherEnd =>
-            "the replica has signed a different end of this epoch; after a salvage, start the signer with an empty record",
+        SigningRefusal.OtherEnd => "the replica has signed a different end of this epoch",
         _ => $"unknown reason {(int)refusal}",
     };
 }

@@ -48,7 +48,7 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
 
     /// <summary>Whether the verdict may improve by itself within seconds.</summary>
     public bool MayImprove => Verdict == ChainVerdict.Halted
-        ? _faults.Exists(fault => fault.Condition is Starting or Recovering or InSalvage)
+        ? _faults.Exists(fault => fault.Condition is Starting or Recovering)
         : WaitingCount > 0;
 
     private int WaitingCount => _faults.Count(fault => fault.Condition == NoProgress);
@@ -68,7 +68,6 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
         { IsStopping: true } => Stopping,
         _ when status.Epoch < chain.Configuration.Epoch => NotInEpoch,
         { DivergedAt: not null } => Diverged,
-        { Condition: Ready, Floor: null } when Cluster.Readiness.IsInSalvage(status) => InSalvage,
         _ => status.Condition,
     };
 
@@ -118,10 +117,8 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
             : null;
     }
 
-    // A salvage can lose commands, so liars must not be able to recommend one.
-    private string Advice() => IsConfirmed(AwaitsSalvage) ? "\"Restore a lost chain\" in docs/operate/backup.md"
-        : IsConfirmed(Hung) ? NamedRequest.Manual
-        : IsConfirmed(InSalvage) ? "\"Salvage a halted chain\" in docs/operate/troubleshooting.md"
+    // A restore can lose commands, so liars must not be able to recommend one.
+    private string Advice() => IsConfirmed(Hung) ? NamedRequest.Manual
         : IsConfirmed(LostVotes) ? "\"Power failure\" in docs/operate/troubleshooting.md"
         : "\"Nothing is committed\" in docs/operate/troubleshooting.md";
 

@@ -38,13 +38,11 @@ internal static class FaultWords
         TooFewPeers => "connected to too few replicas",
         SilentPeers => "too many of the connected replicas are silent",
         Recovering => "recovering earlier signatures from the other replicas; if that lasts, start all replicas",
-        AwaitsSalvage => "restored, and waiting for the owners to approve a salvage",
         LostVotes => "lost votes, and waiting for the others to make progress; keep all replicas running",
         // If more than f clocks are wrong, the replicas with correct clocks report the difference.
         WrongClock => $"the clock differs from those of the others; {SynchronizeClocks}",
         Behind => "catching up; if that lasts, check the disk and the network",
         Stalled => "commands are waiting, and nothing is committed; check the network and all clocks",
-        InSalvage => "following a salvage, and ordering no commands until its epoch begins",
         NoProgress => "work is waiting, and none was executed during this check; if that lasts, check the network and all clocks",
         _ => "not ready; the log says why",
     };

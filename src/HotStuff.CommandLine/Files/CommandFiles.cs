@@ -32,34 +32,11 @@ internal sealed class CommandFiles(CancellationToken cancellation) : IDisposable
     }
 
     /// <summary>Returns the path at which a backup can be read. The path of an ordinary file stays as it is.</summary>
-    public async Task<string> BackupAsync(string path)
-    {
-        var name = path == "-" ? "standard input" : path;
-        if (_names.ContainsValue(name))
-            throw ProblemException.Usage($"{name} is named twice, but a pipe can be read only once");
-        using var pipe = await WaitAsync(name, "read the file", () => Pipe.Open(path, FileAccess.Read));
-        if (pipe is null)
-            return path;
-        if (pipe.IsTerminal)
-            throw ProblemException.Usage($"{name} is a terminal; allowed: a file or a pipe with a backup");
-        var spool = NewSpool(name);
-        using var file = new NewFile(spool);
-        var buffer = new byte[BufferBytes];
-        while (await WaitAsync(name, "read", () => pipe.Read(buffer)) is > 0 and var count)
-        {
-            // Other data could fill the disk before anything looks at it.
-            if (file.Stream.Position == 0 && !MayBeginBackup(buffer.AsSpan(0, count)))
-                throw new ProblemException($"{name} is not a HotStuff backup file: decrypt it, and undo any compression but gzip");
-            file.Stream.Write(buffer.AsSpan(0, count));
-            file.FlushIfDue();
-            Progress.Bytes("received", file.Stream.Position);
-        }
+    public Task<string> BackupAsync(string path) => SpoolAsync(path, "a backup", (position, bytes) =>
+        position > 0 || MayBeginBackup(bytes.Span) ? null : "is not a HotStuff backup file: decrypt it, and undo any compression but gzip");
 
-        if (file.Stream.Position == 0)
-            throw new ProblemException($"{name} is empty: check the command that writes to the pipe");
-        file.Complete();
-        return spool;
-    }
+    public async Task<NextEpoch> EpochAsync(string path) => NextEpoch.Load(await SpoolAsync(
+        path, "an epoch", (position, _) => position > NextEpoch.MaxFileBytes ? "is too long for an epoch's file" : null));
 
     /// <summary>Like <see cref="BackupAsync"/>, but also decompresses it, because plans read only uncompressed backups.</summary>
     public async Task<string> PlainBackupAsync(string path, Genesis genesis)
@@ -128,6 +105,35 @@ internal sealed class CommandFiles(CancellationToken cancellation) : IDisposable
         MayBegin(start, "hotstuff/"u8) || MayBegin(start, CompressedBackup.Magic);
 
     private static bool MayBegin(ReadOnlySpan<byte> start, ReadOnlySpan<byte> magic) => start.StartsWith(magic) || magic.StartsWith(start);
+
+    /// <summary>Copies a pipe into a file. Other data could fill the disk before anything looks at it, so each piece is checked.</summary>
+    private async Task<string> SpoolAsync(string path, string kind, Func<long, ReadOnlyMemory<byte>, string?> whyNot)
+    {
+        var name = path == "-" ? "standard input" : path;
+        if (_names.ContainsValue(name))
+            throw ProblemException.Usage($"{name} is named twice, but a pipe can be read only once");
+        using var pipe = await WaitAsync(name, "read the file", () => Pipe.Open(path, FileAccess.Read));
+        if (pipe is null)
+            return path;
+        if (pipe.IsTerminal)
+            throw ProblemException.Usage($"{name} is a terminal; allowed: a file or a pipe with {kind}");
+        var spool = NewSpool(name);
+        using var file = new NewFile(spool);
+        var buffer = new byte[BufferBytes];
+        while (await WaitAsync(name, "read", () => pipe.Read(buffer)) is > 0 and var count)
+        {
+            if (whyNot(file.Stream.Position, buffer.AsMemory(0, count)) is { } problem)
+                throw new ProblemException($"{name} {problem}");
+            file.Stream.Write(buffer.AsSpan(0, count));
+            file.FlushIfDue();
+            Progress.Bytes("received", file.Stream.Position);
+        }
+
+        if (file.Stream.Position == 0)
+            throw new ProblemException($"{name} is empty: check the command that writes to the pipe");
+        file.Complete();
+        return spool;
+    }
 
     private string NewSpool(string name)
     {

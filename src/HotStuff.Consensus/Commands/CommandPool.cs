@@ -11,13 +11,12 @@ internal sealed class CommandPool(
     Mempool mempool,
     Leadership leadership,
     Forwarding forwarding,
-    SalvageRules salvage,
     Outbox outbox)
 {
     public Mempool Mempool => mempool;
 
     public PendingChange Change { get; } =
-        new(setup, tree, leadership, forwarding, salvage, new ChangeTrial(setup, safety, pacemaker, tree, mempool), outbox);
+        new(setup, tree, leadership, forwarding, new ChangeTrial(setup, safety, pacemaker, tree, mempool), outbox);
 
     /// <summary>Null without dissemination.</summary>
     public Disseminator? Lanes => forwarding.Lanes;
@@ -81,8 +80,6 @@ internal sealed class CommandPool(
     {
         AwaitsLanes = false;
         if (tree.IsClosed(parent))
-            return [];
-        if (pacemaker.View >= Salvage.FirstView && salvage.Decision is null)
             return [];
         if (Change.Due is { } change)
             return [change];

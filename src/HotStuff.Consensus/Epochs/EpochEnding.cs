@@ -8,7 +8,6 @@ internal sealed class EpochEnding(
     Mempool mempool,
     MissingBlocks missing,
     Recovery recovery,
-    SalvageRules salvage,
     Outbox outbox)
 {
     private readonly ShareCollector<EndStatement> _ends = new(setup.Committee.Quorum, 1, _ => new Step(View.Genesis, Phase.Generic));
@@ -32,8 +31,8 @@ internal sealed class EpochEnding(
     public bool IsExecutedByPeers(Block block) => _executedByPeers?.Closing == block.Id;
 
     /// <summary>Whether the replica may continue from a fetched snapshot, by what it knows now.</summary>
-    public bool Admits(ReplicaEvent.CheckpointFetched fetched) => fetched.Root.Value is var root && root.Epoch == setup.Committee.Epoch
-        && (_endCertificate is null ? !salvage.Abandons(root.View, root.Id) : LeadsToEnd(fetched.Head));
+    public bool Admits(ReplicaEvent.CheckpointFetched fetched) =>
+        fetched.Root.Value.Epoch == setup.Committee.Epoch && LeadsToEnd(fetched.Head);
 
     // False for a fetch that began before the end was known.
     public bool LeadsToEnd(BlockId? head) => head is null || _endCertificate is null || head == _endCertificate.Statement.Closing;

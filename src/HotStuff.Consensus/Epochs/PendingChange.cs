@@ -2,20 +2,11 @@ namespace HotStuff.Consensus;
 
 /// <summary>The epoch change that waits for a block.</summary>
 internal sealed class PendingChange(
-    ProtocolSetup setup,
-    BlockTree tree,
-    Leadership leadership,
-    Forwarding forwarding,
-    SalvageRules salvage,
-    ChangeTrial trial,
-    Outbox outbox)
+    ProtocolSetup setup, BlockTree tree, Leadership leadership, Forwarding forwarding, ChangeTrial trial, Outbox outbox)
 {
     // The other validators that have forwarded the pending draft, and so would vote for it.
     private readonly HashSet<ReplicaId> _supporters = [];
     private readonly DroppedDrafts _dropped = new();
-
-    // The last salvage decision that each validator has forwarded, and so follows.
-    private readonly Dictionary<ReplicaId, Digest> _followed = [];
 
     // Whether the change was submitted locally.
     private bool _isOwn;
@@ -39,29 +30,22 @@ internal sealed class PendingChange(
     /// <summary>The draft that got no quorum, until another change is pending.</summary>
     public Digest? LastDropped { get; private set; }
 
-    // A salvage stays, because its views order nothing else.
-    private bool IsOnTrial => IsPending && salvage.Decision is null && !tree.IsEpochClosed;
+    private bool IsOnTrial => IsPending && !tree.IsEpochClosed;
 
     // The one-round protocol must extend a block that f+1 replicas have voted for, so it could not drop the change after proposing it.
     private bool NeedsSupporters => IsOnTrial && setup.Rules.CommitsInOneRound && _draft!.NeedsProgram;
 
-    /// <summary>
-    /// Makes a change pending; false if it is rejected. One pending change suffices, since its commit invalidates all others. Only a later
-    /// salvage replaces the pending change, which may be stuck.
-    /// </summary>
+    /// <summary>Makes a change pending; false if it is rejected. One suffices, since its commit invalidates all others.</summary>
     public bool Take(CommandBatch change, bool isForwarded, ReplicaId? sender)
     {
         // The change may have been verified in another epoch.
         if (tree.IsEpochClosed || EpochChange.NextOf(change) != setup.Committee.Epoch.Next)
             return false;
         NoteSupporter(change, sender);
-        var decision = EpochChange.SalvageOf(change);
-        if (Batch is not null && Batch.BodyDigest != change.BodyDigest && (decision is null || decision.View <= salvage.Decision?.View))
+        if (Batch is not null && Batch.BodyDigest != change.BodyDigest)
             return false;
-        if (Batch?.BodyDigest == change.BodyDigest && (isForwarded || _isOwn))
+        if (Batch is not null && (isForwarded || _isOwn))
             return true;
-        if (decision is not null && !salvage.MayFollow(decision, setup.Committee, CountFollowers(decision, sender)))
-            return false;
         if (_dropped.Rejects(DraftOf(change).Digest, Now))
             return false;
         if (Batch is null)
@@ -71,22 +55,19 @@ internal sealed class PendingChange(
         }
 
         (_draft, LastDropped) = (DraftOf(change), null);
-        (Batch, _isOwn, salvage.Views.Decision) = (change, !isForwarded, decision);
+        (Batch, _isOwn) = (change, !isForwarded);
         _copies = new();
         NoteSupporter(change, sender);
         Forward();
         return true;
     }
 
-    /// <summary>
-    /// Forwards the pending epoch change, so that peers start their view timers. A change with a salvage decision is broadcast by every
-    /// replica, because it makes this replica skip views that its peers may still be in.
-    /// </summary>
+    /// <summary>Forwards the pending epoch change, so that peers start their view timers.</summary>
     public void Forward()
     {
         if (Batch is not { } change || tree.IsEpochClosed)
             return;
-        if (_isOwn || NeedsSupporters || salvage.Decision is not null)
+        if (_isOwn || NeedsSupporters)
         {
             foreach (var peer in setup.Peers)
                 forwarding.ForwardChange(peer, change, _copies);
@@ -115,14 +96,6 @@ internal sealed class PendingChange(
         if (_lastRead?.Change != change.BodyDigest)
             _lastRead = (change.BodyDigest, Summarize(change));
         return _lastRead.Value.Draft;
-    }
-
-    private int CountFollowers(Salvage decision, ReplicaId? sender)
-    {
-        var digest = Digest.Of(decision.Encode());
-        if (sender is { } peer && setup.Committee.Contains(peer))
-            _followed[peer] = digest;
-        return _followed.Values.Count(followed => followed == digest);
     }
 
     private void NoteSupporter(CommandBatch change, ReplicaId? sender)

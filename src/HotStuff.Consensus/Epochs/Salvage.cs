@@ -1,28 +1,24 @@
+using System.Buffers.Binary;
+
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// Operator decision after too many replicas lost their records (docs/internals/recovery-and-epochs.md, "Salvage"). Replicas skip to a far
-/// view and order the epoch change that carries the decision.
+/// The members' decision to continue a chain from a restored block (docs/internals/recovery-and-epochs.md, "Salvage"). It is part of the
+/// change that ends the epoch. No replica acts on it, because the members sign that end themselves.
 /// </summary>
-/// <param name="View">View to resume in. It is a timestamp, so later decisions rank higher.</param>
-/// <param name="From">QC to resume from, unless enough replicas know a later one.</param>
+/// <param name="Number">Identifies the new history to clients.</param>
+/// <param name="From">The QC of the last block that is kept.</param>
 /// <remarks>
-/// Encoded before the configuration in the change: tag "hotstuff/salvage/1", view (8, big-endian), certificate
-/// (<see cref="CertificateCodec"/>). An exact decision has the tag "hotstuff/restore/1". If the decision names restores, its tag ends in 2,
-/// and their count (2) and ascending floors (8 each) follow the view.
+/// Encoded before the configuration in the change: tag "hotstuff/restore/2", number (8, big-endian), count of restores (2), their
+/// ascending nonces (8 each), certificate (<see cref="CertificateCodec"/>). In stored salvages, the tag ends in 1 if they name no restore,
+/// and begins with "hotstuff/salvage/" if they are not exact.
 /// </remarks>
-internal sealed record Salvage(View View, QuorumCertificate From)
+internal sealed record Salvage(long Number, QuorumCertificate From)
 {
-    /// <summary>The number of views that belong to one decision: more than replicas pass while the operators collect approvals.</summary>
-    internal const int Views = 1_000_000;
-
     private const int Header = 1 + 18 + 8;
 
-    /// <summary>Lowest salvage view: 3,500 years away at 10,000 views a second.</summary>
-    public static View FirstView => new(1L << 50);
-
-    /// <summary>Whether the old history ends exactly at <see cref="From"/>, whatever a replica still has. A restore needs that.</summary>
-    internal bool IsExact { get; init; }
+    /// <summary>False only for a stored salvage that let the replicas keep later blocks than <see cref="From"/>.</summary>
+    internal bool IsExact { get; init; } = true;
 
     internal RestoreList Restores { get; init; } = RestoreList.Empty;
 
@@ -30,15 +26,13 @@ internal sealed record Salvage(View View, QuorumCertificate From)
 
     private static ReadOnlySpan<byte> Tag => "hotstuff/salvage/"u8;
 
-    /// <summary>A decision's view: microseconds since 1970.</summary>
-    public static View ViewAt(DateTimeOffset time) =>
-        new(Math.Max(FirstView.Number, (time - DateTimeOffset.UnixEpoch).Ticks / TimeSpan.TicksPerMicrosecond));
-
-    /// <summary>
-    /// Whether a block is the first after a salvage. In data format 2, that block is derived from the decision, so its
-    /// proposer may be nominal.
-    /// </summary>
-    public static bool Proposes(Block block) => block.View >= FirstView && block.Justify.View < FirstView;
+    /// <summary>The decision for these restores. Its number is derived from them, so a drafter cannot repeat an earlier one.</summary>
+    public static Salvage Of(QuorumCertificate from, RestoreList restores)
+    {
+        // The number is above every view, and exact as a double.
+        var random = BinaryPrimitives.ReadUInt64BigEndian(Digest.Of(restores.Encode()).ToArray()) >> 12;
+        return new Salvage((1L << 52) + (long)random, from) { Restores = restores };
+    }
 
     /// <summary>Encodes the decision.</summary>
     public byte[] Encode()
@@ -46,28 +40,14 @@ internal sealed record Salvage(View View, QuorumCertificate From)
         var encoded = new byte[Header];
         var writer = new CanonicalWriter(encoded);
         writer.Tag((byte[])[.. IsExact ? ExactTag : Tag, (byte)(Restores.All.IsEmpty ? '1' : '2')]);
-        writer.Int64(View.Number);
+        writer.Int64(Number);
         return [.. encoded, .. Restores.Encode(), .. CertificateCodec.Encode(From)];
     }
 
-    /// <summary>Whether the members have approved this decision for the restore that set this floor.</summary>
-    internal bool Names(View restoredAt) => Restores.All.Contains(restoredAt);
+    /// <summary>Whether it gives up a certified block of this view. A stored salvage has blocks of its own, from its number on.</summary>
+    internal bool GivesUp(View view) => view > From.View && view.Number < Number;
 
-    /// <summary>Whether it names too few restores for a quorum, so that replicas which have kept their disks must take part.</summary>
-    internal bool NeedsIntactReplicas(Committee committee) => Restores.All.Length < committee.Quorum;
-
-    /// <summary>Whether a replica follows this approved decision. Approvals never expire, so they are not enough.</summary>
-    /// <param name="restoredAt">The floor with which its member has restored the replica, if it has. It cannot vote up to that.</param>
-    /// <param name="committee">The validators.</param>
-    /// <param name="followers">How many others follow the decision.</param>
-    /// <param name="reached">The views of its highest QC and last commit. Beyond a restore's block, it could never vote for it.</param>
-    internal bool MayBeFollowed(View? restoredAt, Committee committee, int followers, params View[] reached) =>
-        (restoredAt is { } floor
-            ? Names(floor) && View > floor
-            : !IsExact || (NeedsIntactReplicas(committee) && followers >= committee.OneHonest))
-        && !(IsExact && Array.Exists(reached, view => view > From.View && view < FirstView));
-
-    /// <summary>The id of the history that this decision begins. A decision works once, so the id is new (proofs/Restores.dfy).</summary>
+    /// <summary>The id of the history that this decision begins. A restore begins only one, so it is new (proofs/Restores.dfy).</summary>
     internal Digest HistoryAfter(Digest previous) => Digest.Of([.. "hotstuff/history/1"u8, .. previous.ToArray(), .. Encode()]);
 
     /// <summary>Consumes an unverified decision from untrusted bytes; null if absent.</summary>
@@ -79,13 +59,13 @@ internal sealed record Salvage(View View, QuorumCertificate From)
         var isExact = tag.SequenceEqual(ExactTag);
         if (!isExact && !tag.SequenceEqual(Tag))
             return null;
-        var view = new View(reader.Int64());
+        var number = reader.Int64();
         if ((version == '1' ? RestoreList.Empty : RestoreList.TryRead(ref reader)) is not { } restores || reader.Failed)
             return null;
         var rest = encoded[reader.Position..];
         if (CertificateCodec.TryRead(ref rest) is not { } from)
             return null;
         encoded = rest;
-        return new Salvage(view, from) { IsExact = isExact, Restores = restores };
+        return new Salvage(number, from) { IsExact = isExact, Restores = restores };
     }
 }

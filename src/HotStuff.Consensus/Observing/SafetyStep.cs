@@ -5,10 +5,8 @@ namespace HotStuff.Consensus;
 /// <summary>A safety-relevant action. proofs/HotStuff.dfy defines the legal steps (docs/internals/proofs.md).</summary>
 internal abstract record SafetyStep(Epoch Epoch)
 {
-    /// <summary>
-    /// Whether the Dafny model does not cover this step (lock replacement, salvage). The epoch's later steps cannot be replayed.
-    /// </summary>
-    public bool LeavesModel => this is LockReplaced || (this is Received { Block.View: var view } && view >= Salvage.FirstView);
+    /// <summary>Whether the Dafny model does not cover this step. The epoch's later steps cannot be replayed.</summary>
+    public bool LeavesModel => this is LockReplaced;
 
     /// <summary>The replica started, or began an epoch.</summary>
     public sealed record Started(Epoch Epoch, ReplicaId Replica, string Protocol, ImmutableArray<ReplicaId> Members, RecordOutline Record)

@@ -8,7 +8,6 @@ internal sealed class ViewChange(
     Leadership leadership,
     VoteExchange votes,
     Recovery recovery,
-    SalvageRules salvage,
     OneRoundViewChange oneRound,
     Outbox outbox)
 {
@@ -53,8 +52,7 @@ internal sealed class ViewChange(
         if (complaint.LastVote is { } last)
             recovery.Held.Note(last);
         var view = complaint.Statement.View;
-        var isOpen = setup.Rules.ViewOpenedBy(complaint.HighQc) == view || complaint.EntryCertificate?.View.Next == view
-            || salvage.IsLastSkipped(view);
+        var isOpen = setup.Rules.ViewOpenedBy(complaint.HighQc) == view || complaint.EntryCertificate?.View.Next == view;
         if (!isOpen)
             outbox.Refuse(Refusal.NoEntryCertificate, complaint.From, view);
         return isOpen;

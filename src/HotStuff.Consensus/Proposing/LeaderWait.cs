@@ -15,7 +15,7 @@ internal sealed class LeaderWait(
 
     public BlockBatching Batching { get; } = new(setup.Options, tree, outbox);
 
-    public bool HasWaitedDelta => _deltaExpiredView == pacemaker.View;
+    private bool HasWaitedDelta => _deltaExpiredView == pacemaker.View;
 
     /// <summary>
     /// Commands are never held after a timeout, at the end of an epoch, or while others wait for their lanes. The one-round protocol never

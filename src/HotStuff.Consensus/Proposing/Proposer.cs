@@ -15,7 +15,6 @@ internal sealed class Proposer(
     BlockAdmission admission,
     MissingBlocks missing,
     Recovery recovery,
-    SalvageRules salvage,
     OneRoundViewChange oneRound,
     Outbox outbox)
 {
@@ -37,13 +36,9 @@ internal sealed class Proposer(
             return null;
         if ((oneRound.NeedsStatuses ? JustifyByStatuses() : safety.HighQc) is not { } justify)
             return null;
-        if (salvage.Covers(view) && wait.HasWaitedDelta && tree.Find(justify.Block) is null)
-            justify = salvage.FallbackJustify ?? justify;
         if (tree.Find(justify.Block) is { } parent)
             return (parent, justify);
         missing.FetchIfMissing(justify);
-        if (salvage.Covers(view))
-            wait.StartDelta();
         return null;
     }
 

@@ -16,7 +16,6 @@ internal sealed class OneRoundViewChange(
     Pacemaker pacemaker,
     BlockTree tree,
     BlockClock clock,
-    SalvageRules salvage,
     Outbox outbox,
     IReadOnlyList<Block> ancestors)
 {
@@ -90,9 +89,6 @@ internal sealed class OneRoundViewChange(
 
         if (StatusCertificate.Choose(statuses, committee, leaders) is not { } choices)
             return null;
-        var chosen = choices.Count == 0 ? View.Genesis : choices[0].View;
-        if (salvage.Covers(view) && (chosen <= salvage.Decision!.From.View || chosen <= salvage.HighestCertified?.View))
-            return salvage.FallbackJustify;
         var parent = choices.Count == 0 ? tree.Find(safety.Lock.Block) : tree.Find(choices[0].Block);
         return parent is null ? null : new StatusCertificate(view, statuses.DrainToImmutable()).Justify(parent);
     }
@@ -101,7 +97,6 @@ internal sealed class OneRoundViewChange(
     public bool IsJustified(Block block) =>
         !rules.CommitsInOneRound
         || rules.ViewOpenedBy(block.Justify) == block.View
-        || salvage.BypassesStatuses(block)
         || (StatusCertificate.TryRead(block.Justify) is { } statuses
             && statuses.View == block.View
             && statuses.Allows(block.Justify.Statement, committee, leaders));

@@ -7,7 +7,6 @@ internal sealed class Recovery(
     IProtocolRules rules,
     PacemakerSettings settings,
     SafetyRules safety,
-    SalvageRules salvage,
     Outbox outbox,
     RecoveredState recovered)
 {
@@ -37,9 +36,6 @@ internal sealed class Recovery(
 
     /// <summary>Whether the running recovery has enough responses.</summary>
     public bool CanComplete => _running is { IsComplete: true };
-
-    /// <summary>Highest view of a lost signature found by the running recovery, or 0.</summary>
-    public View HighestLostView => _running?.HighestLostView ?? View.Genesis;
 
     private RecoveryRound? Latest => _running ?? _completed;
 
@@ -96,7 +92,7 @@ internal sealed class Recovery(
         outbox.Add(new Effect.StopTimer(TimerKind.Recovery));
         if (round.HighestLostView > View.Genesis)
         {
-            salvage.RaiseFloor(round.HighestLostView);
+            safety.RaiseFloor(round.HighestLostView);
             outbox.Persist();
             outbox.Add(new Effect.RecordWasOld(safety.Record.Floor));
         }
@@ -108,7 +104,7 @@ internal sealed class Recovery(
     /// <summary>Detects a stale record: this replica proposed a block that the record does not cover.</summary>
     public void DetectLostProposal(Block block)
     {
-        if (_nonce is null || block.Proposer != self || Salvage.Proposes(block) || !safety.HasForgotten(block))
+        if (_nonce is null || block.Proposer != self || !safety.HasForgotten(block))
             return;
         if (_running is { } round)
             round.NoteLost(block.View);
@@ -203,10 +199,8 @@ internal sealed class Recovery(
     private void ExtendToFloor(View floor, View current)
     {
         var highest = current.Plus(1);
-        // Only a salvage passes the floor of a restore, so empty blocks for it would never end.
-        var isReachable = floor < Salvage.FirstView || highest >= Salvage.FirstView;
         floor = floor < highest ? floor : highest;
-        if (isReachable && floor > _floorOfPeers)
+        if (floor > _floorOfPeers)
             _floorOfPeers = floor;
 
         // Persist before responding. The response promises that this replica no longer votes below the views of its certificates, and that

@@ -1,20 +1,18 @@
 namespace HotStuff.Consensus;
 
 /// <summary>
-/// Brings a replica back into the <see cref="Algorithm"/> after a start, a reconnection or a salvage. <see cref="Recovery"/> and
-/// <see cref="SalvageRules"/> decide, and these steps change the view and cast the votes.
+/// Brings a replica back into the <see cref="Algorithm"/> after a start or a reconnection. <see cref="Recovery"/> decides, and these steps
+/// change the view and cast the votes.
 /// </summary>
 internal sealed class RecoverySteps(
     ProtocolSetup setup,
     SafetyRules safety,
     Pacemaker pacemaker,
-    BlockTree tree,
     Leadership leadership,
     Algorithm algorithm,
     VoteExchange votes,
     ViewChange viewChange,
     Recovery recovery,
-    SalvageRules salvage,
     Outbox outbox)
 {
     /// <summary>Enters the view that the stored certificates open, and asks the peers what happened since.</summary>
@@ -83,31 +81,6 @@ internal sealed class RecoverySteps(
         recovery.OnTimer(kind);
         if (recovery.CanComplete)
             CompleteRecovery();
-    }
-
-    /// <summary>
-    /// Applies the operators' salvage decision once recovery shows whether signatures were lost. The decision replaces lost locks (compare
-    /// <see cref="LostLock"/>).
-    /// </summary>
-    public void FollowSalvage()
-    {
-        if (salvage.Decision is not { } decision || tree.IsEpochClosed)
-            return;
-        if (recovery.IsRunning)
-        {
-            if (!salvage.EndsRecovery(recovery.HighestLostView, pacemaker.View))
-                return;
-            CompleteRecovery();
-        }
-
-        if (!salvage.TryApply())
-            return;
-        algorithm.Observe(decision.From);
-        if (pacemaker.View >= decision.View.Previous)
-            return;
-        salvage.NoteSkippedTo(decision.View);
-        viewChange.Enter(decision.View.Previous, EntryReason.Decision);
-        viewChange.Complain();
     }
 
     private void CompleteRecovery()

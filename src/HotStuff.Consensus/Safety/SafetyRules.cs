@@ -71,14 +71,12 @@ internal sealed partial class SafetyRules(Committee committee, IProtocolRules ru
         }
     }
 
-    // atMost: known upper bound on the views of lost signatures.
-    internal void RaiseFloor(View shown, View? atMost)
+    internal void RaiseFloor(View shown)
     {
         var highest = HighQc.View > shown ? HighQc.View : shown;
         if (HighTc is { } tc && tc.View > highest)
             highest = tc.View;
-        var floor = new View(Decisions.FloorAbove(highest.Number));
-        Record = Record with { Floor = atMost < floor ? atMost.Value : floor };
+        Record = Record with { Floor = new View(Decisions.FloorAbove(highest.Number)) };
         // A replacement of the lock after an earlier loss does not cover the votes lost now, so forget it.
         _lowestJustifyView = null;
     }

@@ -2,13 +2,11 @@ namespace HotStuff.Consensus;
 
 /// <summary>Moves the root of the tree, and tells everything that waits for a commit.</summary>
 internal sealed class Committer(
-    Pacemaker pacemaker, BlockTree tree, CommandPool pool, MissingBlocks missing, EpochEnding ending, SalvageRules salvage, Outbox outbox)
+    Pacemaker pacemaker, BlockTree tree, CommandPool pool, MissingBlocks missing, EpochEnding ending, Outbox outbox)
 {
     /// <summary>Commits a block and its ancestors, stopping at a closing block (paper: onCommit).</summary>
     public void Commit(Block newest, QuorumCertificate? certificate = null)
     {
-        if (certificate is not null && !ending.IsCertified && salvage.Postpones(certificate, newest))
-            return;
         if (newest.Height <= tree.Root.Height || (tree.IsEpochClosed && tree.IsClosed(newest)))
             return;
         // Commands were committed above the closing block, so a quorum without support for epochs has ignored the change. Drop it.
@@ -16,8 +14,6 @@ internal sealed class Committer(
             pool.Change.Drop();
         if (tree.IsClosed(newest))
             newest = tree.Uncommitted(newest).First(block => EpochChange.In(block) is not null);
-        if (!ending.IsCertified && salvage.IsForAnotherRestore(newest))
-            return;
         var committed = tree.Commit(newest);
         foreach (var block in committed)
             pool.OnCommitted(block);

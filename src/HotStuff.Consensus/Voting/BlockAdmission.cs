@@ -12,7 +12,6 @@ internal sealed class BlockAdmission(
     Abstention abstention,
     EpochEnding ending,
     Recovery recovery,
-    SalvageRules salvage,
     OneRoundViewChange oneRound,
     Outbox outbox)
 {
@@ -23,17 +22,17 @@ internal sealed class BlockAdmission(
     private View _latestProposalView;
 
     // Once the end is certified, this epoch's signatures prove nothing more. Only hashes from the closing block downwards do.
-    public bool Ignores(View view, BlockId block) => ending.IsCertified || salvage.Abandons(view, block);
+    public bool IgnoresSignatures => ending.IsCertified;
 
     /// <summary>Checks that a certificate has opened the proposal's view, and made its sender the leader.</summary>
     public bool CheckLeader(Proposal proposal)
     {
         var block = proposal.Block;
-        if (Ignores(block.View, block.Id) || Ignores(block.Justify.View, block.Parent))
+        if (IgnoresSignatures)
             return false;
         var byCertificate = setup.Rules.ViewOpenedBy(block.Justify) == block.View;
         // A forwarded proposal of a past view carries no TC, so none is required of it.
-        var isEarlier = (!block.CertifiesParent || salvage.BypassesStatuses(block)) && block.View < pacemaker.View;
+        var isEarlier = !block.CertifiesParent && block.View < pacemaker.View;
         var byTimeout = proposal.EntryCertificate?.View.Next == block.View || isEarlier;
         if (!byCertificate && !byTimeout)
             return Reject(block, Refusal.NoEntryCertificate);
@@ -85,7 +84,7 @@ internal sealed class BlockAdmission(
         // Statuses replace the lock in the one-round protocol, so a violation is reported as a conflict with the lock.
         if (!isCertified && !oneRound.IsJustified(block))
             return Reject(block, Refusal.ConflictsWithLock);
-        if (!HasRightExclusions(block, parent))
+        if (!isCertified && !HasRightExclusions(block, parent))
             return Reject(block, Refusal.WrongSuspensions);
         if (!isCertified && !block.IsEmpty && tree.IsClosed(parent))
             return Reject(block, Refusal.EpochClosed);

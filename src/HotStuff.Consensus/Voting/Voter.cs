@@ -1,6 +1,6 @@
 namespace HotStuff.Consensus;
 
-/// <summary>The conditions for a vote beyond those of <see cref="SafetyRules"/>: time, pace, recovery, salvage and statuses.</summary>
+/// <summary>The conditions for a vote beyond those of <see cref="SafetyRules"/>: time, pace, recovery and statuses.</summary>
 internal sealed class Voter(
     ProtocolSetup setup,
     SafetyRules safety,
@@ -9,7 +9,6 @@ internal sealed class Voter(
     BlockAdmission admission,
     Abstention abstention,
     Recovery recovery,
-    SalvageRules salvage,
     Outbox outbox)
 {
     public bool MayVote => !recovery.IsRunning && setup.IsValidator;
@@ -42,12 +41,6 @@ internal sealed class Voter(
         var proposal = admission.ProposalOf(block);
         if (setup.Rules.CommitsInOneRound && proposal is null)
             return Refusal.OldView;
-        if (salvage.ForksTooLow(block))
-            return Refusal.ConflictsWithLock;
-        if (!block.IsEmpty && !SalvageRules.Allows(block.View, block.Batches[0]))
-            return Refusal.EpochClosed;
-        if (salvage.IsForAnotherRestore(block))
-            return Refusal.EpochClosed;
         if (safety.SignVote(block, tree, out vote) is { } refusal)
             return refusal;
         if (setup.Rules.CommitsInOneRound)

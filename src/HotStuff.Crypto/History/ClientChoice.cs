@@ -91,8 +91,8 @@ internal sealed record ClientChoice(Committee Committee, IReadOnlyList<HistoryCl
         var awaitsWitnesses = end.IsSalvage && IsConnected && Claims.Count(claim => latest.Contains(claim.Validator)) >= Committee.Quorum;
         return against >= Committee.OneHonest || awaitsWitnesses ? Hesitation.None : null;
 
-        bool Contradicts(HistoryClaim claim) => claim.ForkWith(proven) <= end.Epoch
-            || (claim.Epoch <= end.Epoch && (claim.RestoredIn == end.Epoch || (end.IsSalvage && claim.IsUp)));
+        bool Contradicts(HistoryClaim claim) =>
+            claim.ForkWith(proven) <= end.Epoch || (claim.Epoch <= end.Epoch && end.IsSalvage && claim.IsUp);
     }
 
     private Hesitation? WhyNotPrefer(End best, End other, bool isRestore)

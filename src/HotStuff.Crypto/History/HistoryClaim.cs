@@ -9,9 +9,6 @@ namespace HotStuff.Crypto;
 /// <param name="Marks">Some ends of epochs that it has followed (<see cref="MarkOf"/>).</param>
 internal sealed record HistoryClaim(Validator Validator, bool IsUp, Epoch Epoch, IReadOnlyList<(Epoch Ended, Digest Mark)> Marks)
 {
-    /// <summary>The epoch in which it waited for a salvage when it was last connected, if it did.</summary>
-    public Epoch? RestoredIn { get; init; }
-
     public static Digest? MarkOf(EpochChain chain, Epoch ended) =>
         chain.History.EndOf(ended) is { } end ? Digest.Of(SignedBytes.End(chain.Latest.ChainId, end)) : null;
 

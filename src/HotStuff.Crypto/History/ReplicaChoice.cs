@@ -23,12 +23,6 @@ internal enum SecondEnd
 /// <param name="Known">The epochs that it has accepted.</param>
 internal sealed record ReplicaChoice(ReplicaId Self, EpochChain Known)
 {
-    /// <summary>The floor with which its member has restored it in the latest known epoch, if it has.</summary>
-    public View? RestoredAt { get; init; }
-
-    /// <summary>The last block of that restore.</summary>
-    public BlockId? RestoredTo { get; init; }
-
     /// <summary>A node that has not voted in its epoch may have an empty disk, and know nothing of a restore.</summary>
     public bool HasVoted { get; init; }
 
@@ -48,15 +42,9 @@ internal sealed record ReplicaChoice(ReplicaId Self, EpochChain Known)
         .Select(epoch => entered.HandoverOf(new Epoch(epoch.Epoch.Number - 1))!);
 
     /// <summary>Whether to accept a signed end of the latest known epoch, whose closing block this node has not committed.</summary>
-    public bool Follows(Handover end, IReadOnlyCollection<ReplicaId> witnesses)
-    {
-        var salvage = EpochChange.SalvageOf(end.Change);
-        // Its member has given up the ends after other blocks, so only a chain that runs without this node can take it there.
-        if (RestoredAt is { } floor && (salvage is null || !(salvage.Names(floor) || salvage.From.Block == RestoredTo)))
-            return Trusted.Any(committee => witnesses.Count(committee.Contains) >= committee.Quorum);
-        return (salvage is null && (HasVoted || Known.Latest.FindNode(Self) is null))
-            || Trusted.Any(committee => witnesses.Count(committee.Contains) >= committee.OneHonest);
-    }
+    public bool Follows(Handover end, IReadOnlyCollection<ReplicaId> witnesses) =>
+        (EpochChange.SalvageOf(end.Change) is null && (HasVoted || Known.Latest.FindNode(Self) is null))
+        || Trusted.Any(committee => witnesses.Count(committee.Contains) >= committee.OneHonest);
 
     /// <summary>Judges a signed end that differs from a known one.</summary>
     public SecondEnd Judge(Handover second, IReadOnlyCollection<ReplicaId> witnesses)

@@ -114,7 +114,7 @@ internal static class RestoreChoice
         && (EpochChange.SalvageOf(archived.Change) is null ? epoch.Epoch == archived.End.Epoch.Next : epoch.Epoch > archived.End.Epoch));
 
     private static bool IsGivenUp(QuorumCertificate head, EpochChain epochs) =>
-        epochs.Find(head.Statement.Epoch.Next)?.Salvage is { } salvage && head.View > salvage.From.View && head.View < salvage.View;
+        epochs.Find(head.Statement.Epoch.Next)?.Salvage?.GivesUp(head.View) == true;
 
     private static string Contradiction(string first, string second, string conflict) =>
         $"{first} and {second} contradict each other, because {conflict}. "

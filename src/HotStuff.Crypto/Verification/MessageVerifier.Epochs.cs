@@ -88,17 +88,9 @@ internal sealed partial class MessageVerifier
     public Combination<EndCertificate> Combine(EndStatement statement, IReadOnlyList<SignatureShare> shares) =>
         Combine(_committee.Scope.End(statement), shares, signature => new EndCertificate(statement, signature));
 
-    private Refusal? CheckChange(CommandBatch change)
-    {
-        if (EpochChange.NextOf(change) != _committee.Epoch.Next)
-            return Refusal.WrongEpoch;
-        if (_changes?.IsApproved(change) != true)
-            return Refusal.UnapprovedChange;
-        return EpochChange.SalvageOf(change) is { } salvage ? Check(salvage) : null;
-    }
-
-    private Refusal? Check(Salvage salvage) =>
-        salvage.View < Salvage.FirstView || !IsNumber(salvage.View.Number) ? Refusal.Malformed : Check(salvage.From);
+    private Refusal? CheckChange(CommandBatch change) => EpochChange.NextOf(change) != _committee.Epoch.Next ? Refusal.WrongEpoch
+        : _changes?.IsApproved(change) == true ? null
+        : Refusal.UnapprovedChange;
 
     private Refusal? Check(EndShare share) =>
         CheckNumbers(share.Statement.Epoch, share.Statement.Height)

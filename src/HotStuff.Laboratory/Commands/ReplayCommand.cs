@@ -73,7 +73,7 @@ internal sealed class StepFolder(string root)
         {
             Terminal.Line(
                 $"{run.Unknown:N0} steps were skipped: "
-                + "more replicas had lost votes than the model allows, or operators had salvaged the chain.");
+                + "more replicas had lost votes than the model allows.");
         }
     }
 

@@ -94,7 +94,6 @@ internal sealed class MessageLabels(IProtocolRules rules)
     {
         EntryReason.QuorumCertificate => " by QC",
         EntryReason.TimeoutCertificate => " by TC",
-        EntryReason.Decision => " by decision",
         _ => "",
     };
 

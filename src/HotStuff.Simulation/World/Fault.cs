@@ -245,14 +245,6 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         public override string ToString() => $"always: a snapshot every {Blocks} blocks, and none below it are kept";
     }
 
-    /// <summary>Operators salvage the chain, whether necessary or not.</summary>
-    internal sealed record Salvage(TimeSpan From, ulong Chance) : Fault(From, From, Chance)
-    {
-        public override string Kind => FaultKinds.Salvage;
-
-        public override string ToString() => $"{Ms(From)} ms: operators salvage the chain";
-    }
-
     /// <summary>A replica is Byzantine throughout the run.</summary>
     public sealed record Byzantine(ulong Chance, int Replica, string Behaviour) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
@@ -284,7 +276,6 @@ internal static class FaultKinds
     internal const string Time = "time";
     internal const string Timeouts = "timeouts";
     internal const string Snapshots = "snapshots";
-    internal const string Salvage = "salvage";
     internal const string Stall = "stall";
     internal const string Load = "load";
     internal const string Settings = "settings";
@@ -298,7 +289,7 @@ internal static class FaultKinds
     public static IReadOnlyList<string> Names { get; } =
     [
         Loss, Duplication, Reordering, Partition, Filter, Crash, Blackout, Disk, Clock, Byzantine, Restore, Reconfigure,
-        Time, Timeouts, Snapshots, Salvage, Stall, Load, Settings, Pipelining, Clients, Improvisers,
+        Time, Timeouts, Snapshots, Stall, Load, Settings, Pipelining, Clients, Improvisers,
     ];
 }
 

@@ -11,16 +11,11 @@ internal sealed class Liveness
 
     private static readonly TimeSpan MaxBacklog = TimeSpan.FromSeconds(20);
 
-    // Views up to this far above a salvage's view belong to that salvage. Two salvages are much further apart, because they number their
-    // views by microseconds.
-    private const int MaxViews = 1000;
-
     private readonly SimulatedCluster _cluster;
     private readonly List<Submission> _submissions = [];
     private readonly Dictionary<ClientId, (long View, TimeSpan Time)> _lastCommit = [];
     private readonly HashSet<ClientId> _sessions = [];
     private readonly List<long> _viewsBefore = [0];
-    private (View First, long Before)? _salvaged;
     private bool _hasNoticedCuts;
     private TimeSpan? _gst;
 
@@ -162,15 +157,8 @@ internal sealed class Liveness
         && (submission.Committed ?? last) is var (view, time)
         && !IsOverdue(view, time);
 
-    /// <summary>Counts views across epochs, ignoring the numbers that a salvage skips.</summary>
-    private long CountOf(View view, int epoch)
-    {
-        if (view < Salvage.FirstView)
-            return _viewsBefore[epoch] + view.Number;
-        if (_salvaged is not { } salvaged || view.Number - salvaged.First.Number > MaxViews)
-            _salvaged = salvaged = (view, HighestView + 1);
-        return salvaged.Before + view.Number - salvaged.First.Number;
-    }
+    /// <summary>Counts views across epochs.</summary>
+    private long CountOf(View view, int epoch) => _viewsBefore[epoch] + view.Number;
 
     private void CheckSynchronized()
     {

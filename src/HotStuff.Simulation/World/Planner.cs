@@ -32,6 +32,9 @@ internal static class Planner
         // Fork a generator even for a disabled kind, so that disabling it does not change the draws of the other kinds.
         foreach (var kind in FaultKinds.Names)
         {
+            // One generator is unused, which preserves the regression seeds.
+            if (kind == FaultKinds.Stall)
+                dice.Fork();
             var own = dice.Fork();
             if (spec.Faults.Contains(kind))
                 Draw(kind, own, spec, gst, faults);
@@ -180,9 +183,6 @@ internal static class Planner
                 var away = 1UL << dice.Below(spec.Replicas);
                 if (dice.Chance(300) && spec.Faults.Contains(FaultKinds.Partition))
                     faults.Add(new Fault.Partition(Start() / 2, gst + (Second / 2), dice.Next(), spec.Replicas, away, false, Proves: true));
-                break;
-            case FaultKinds.Salvage when dice.Chance(150):
-                faults.Add(new Fault.Salvage(Start(), dice.Next()));
                 break;
             case FaultKinds.Stall when dice.Chance(300):
                 foreach (var replica in dice.Some(dice.Between(1, spec.Replicas), spec.Replicas))

@@ -62,8 +62,8 @@ internal sealed class CatchUp : IDisposable
             case SyncInput.FetchBlocks fetch when IsIdle && fetch.Wanted.Above >= _lastSnapshot:
                 _downloader.Begin(new Descent(_setup, fetch.Wanted, _offers, Keep));
                 break;
-            case SyncInput.FetchState(var atLeast, var doubtful) when IsIdle:
-                _downloader.Begin(new Survey(_offers, Height.Genesis) { IsForState = true, AtLeast = atLeast, Doubtful = doubtful });
+            case SyncInput.FetchState(var atLeast) when IsIdle:
+                _downloader.Begin(new Survey(_offers, Height.Genesis) { IsForState = true, AtLeast = atLeast });
                 break;
             case SyncInput.BlocksTaken when _delivering is { } descent:
                 Deliver(descent);

@@ -8,8 +8,7 @@ internal abstract record SyncInput
 
     /// <summary>The executor lacks the state below the stored blocks, and needs a snapshot. It repeats the request, too.</summary>
     /// <param name="AtLeast">The height of the oldest checkpoint that would help.</param>
-    /// <param name="Doubtful">The blocks whose checkpoints the executor would refuse.</param>
-    public sealed record FetchState(Height AtLeast = default, DoubtfulBlocks? Doubtful = null) : SyncInput;
+    public sealed record FetchState(Height AtLeast = default) : SyncInput;
 
     /// <summary>The protocol has handled the last <see cref="ReplicaEvent.BlocksFetched"/>.</summary>
     public sealed record BlocksTaken : SyncInput;

@@ -14,7 +14,7 @@ public sealed class EpochReviewTests
     private static readonly EpochTerms Current = Chain.Genesis.Terms;
 
     private static readonly Salvage SomeSalvage = new(
-        Salvage.FirstView,
+        Number: 1,
         new QuorumCertificate(new VoteStatement(Epoch.Genesis, new View(7), new BlockId(Digest.Of([1])), Phase.Generic), Signature.None));
 
     private static EpochTerms Next => Current with { Epoch = new Epoch(1) };
@@ -35,7 +35,8 @@ public sealed class EpochReviewTests
     [Fact]
     public void Each_field_of_a_salvage_is_shown_in_a_readable_term()
     {
-        var variants = Variants(SomeSalvage, "").ToList();
+        // No draft can change IsExact, which only stored salvages lack.
+        var variants = Variants(SomeSalvage, "").Where(variant => variant.Path != ".IsExact").ToList();
 
         Assert.Contains(variants, variant => variant.Path == ".From.Statement.View.Number");
         Assert.All(variants, variant => Assert.True(
@@ -46,15 +47,12 @@ public sealed class EpochReviewTests
             PlainTerms.Of(Next with { Salvage = salvage }).Select(term => term.Value).Where(value => value.Length <= 2 * Digest.Size);
     }
 
-    [Theory]
-    [InlineData(1_767_225_600_000_000, "2026-01-01 00:00:00 UTC")]
-    [InlineData(long.MaxValue / 2, "after the year 9999")]
-    [InlineData(long.MinValue, "before any valid time")]
-    public void A_salvage_is_shown_with_its_whole_block_id_and_its_view_as_a_time(long view, string time)
+    [Fact]
+    public void A_salvage_is_shown_with_its_whole_block_id_and_the_nonces_of_its_restores()
     {
-        var lines = EpochReview.Changes(Current, Next with { Salvage = SomeSalvage with { View = new View(view) } });
+        var lines = EpochReview.Changes(Current, Next with { Salvage = SomeSalvage with { Restores = new([0xabc]) } });
 
-        Assert.Contains($"  added    salvage resumes in view: {view} ({time})", lines);
+        Assert.Contains("  added    salvage is for restore 1: 0000000000000abc", lines);
         Assert.Contains(SomeSalvage.From.Block.Hash.ToString(), lines[^1], StringComparison.Ordinal);
     }
 
@@ -117,8 +115,6 @@ public sealed class EpochReviewTests
             ("too small for a salvage", Next with { Limits = Next.Limits with { MaxBlockBytes = 3000 } }),
             ("delete old blocks sooner", Next with { Limits = Next.Limits with { SnapshotBlocks = 16 } }),
             ("5 replica numbers are skipped", Next with { NextReplica = 9 }),
-            ("an old disk can bring them back", Next with { Salvage = SomeSalvage with { IsExact = true } }),
-            ("never start a disk", Next with { Salvage = SomeSalvage with { IsExact = true, Restores = new([Salvage.FirstView]) } }),
             ("revoked client keys", Next with { Salvage = SomeSalvage, Limits = Next.Limits with { Revoked = new([new(Alpha, null)]) } }),
             ("this is a salvage", Next with { Salvage = SomeSalvage }),
             ("may imitate another name", WithHost("b\u0435ta.example")),
@@ -198,7 +194,7 @@ public sealed class EpochReviewTests
         BlockId block => [(path, new BlockId(new Digest(Convert.FromHexString($"{block.Hash.ToString()[..^4]}0000"))))],
         Digest => [(path, Digest.Of([1]))],
         RevocationList => [(path, new RevocationList([new(Alpha, Alpha)]))],
-        RestoreList => [(path, new RestoreList([Salvage.FirstView.Plus(7)]))],
+        RestoreList => [(path, new RestoreList([7]))],
         Phase => [(path, Phase.Commit)],
         Signature => [(path, new Signature(new byte[] { 1 }))],
         QuorumCertificate or VoteStatement or View => Variants(value, path),

@@ -115,28 +115,23 @@ public sealed class NextEpochTests
     }
 
     [Fact]
-    public void A_salvage_is_approved_with_the_next_epoch_and_then_proposed()
+    public void No_running_replica_takes_a_salvage_even_with_all_approvals()
     {
         var certified = new VoteStatement(Epoch.Genesis, new View(7), new BlockId(Digest.Of([1])), Phase.Generic);
         var shares = First.Keys.Take(3).Select(key => new SignatureShare(key.Replica, key.CreateSigner().SignShare(SignedBytes.Vote(Current.ChainId, certified)))).ToList();
         var verifier = MessageVerifier.Create(Current, null);
         var certificate = verifier.Combine(certified, shares).Certificate!.Value;
-        var next = Approve(NextEpoch.Draft(Current, salvage: new Salvage(Salvage.FirstView, certificate)), 0, 1, 2);
+        var next = Approve(NextEpoch.Draft(Current, salvage: Salvage.Of(certificate, new([1]))), 0, 1, 2, 3);
         var change = next.ToChange(First.Genesis.Limits);
 
-        Assert.NotNull(verifier.Verify(new Unverified<CommandBatch>(change)).Value);
+        Assert.Null(next.Problem(Current));
         Assert.Equal(next.Digest, NextEpoch.TryRead(change)!.Digest);
         Assert.Null(NextEpoch.TryRead(EpochChange.Create(new Epoch(1), EpochChange.ConfigurationOf(change))));
         Assert.Null(NextEpoch.TryRead(EpochChange.Create(
-            new Epoch(1), EpochChange.ConfigurationOf(change), salvage: new Salvage(Salvage.FirstView.Next, certificate))));
-        Assert.Null(Propose(change));
-        Assert.Equal(Refusal.UnapprovedChange, Propose(
-            Approve(NextEpoch.Draft(Current, salvage: new Salvage(Salvage.FirstView, certificate)), 0, 1).ToChange(First.Genesis.Limits)));
-        Assert.Equal(Refusal.Malformed, Refused(new Salvage(new View(8), certificate)));
-        Assert.Equal(Refusal.BadCertificate, Refused(new Salvage(Salvage.FirstView, certificate with { Signature = Signature.None })));
-
-        Refusal? Refused(Salvage salvage) => verifier.Verify(new Unverified<CommandBatch>(
-            Approve(NextEpoch.Draft(Current, salvage: salvage), 0, 1, 2).ToChange(First.Genesis.Limits))).Reason;
+            new Epoch(1), EpochChange.ConfigurationOf(change), salvage: Salvage.Of(certificate, new([2])))));
+        Assert.Equal(Refusal.UnapprovedChange, verifier.Verify(new Unverified<CommandBatch>(change)).Reason);
+        Assert.Equal(Refusal.UnapprovedChange, Propose(change));
+        Assert.Null(Propose(Approve(NextEpoch.Draft(Current), 0, 1, 2).ToChange(First.Genesis.Limits)));
 
         Refusal? Propose(CommandBatch proposed)
         {
@@ -197,7 +192,6 @@ public sealed class NextEpochTests
     }
 
     [Theory]
-    [InlineData("leaves too few views")]
     [InlineData("replica numbers")]
     [InlineData("no later epoch could begin")]
     public void A_change_that_prevents_later_ones_is_rejected_but_still_verifies_if_it_has_begun(string reason)
@@ -205,7 +199,6 @@ public sealed class NextEpochTests
         var last = Others.Genesis.Validators[4] with { Replica = new ReplicaId(EpochRules.MaxReplica) };
         var draft = With(terms => reason switch
         {
-            "leaves too few views" => terms with { Salvage = new(new View(long.MaxValue / 2), Block.GenesisCertificate(terms.ChainId)) },
             "replica numbers" => terms with { Validators = terms.Validators.SetItem(3, last), NextReplica = EpochRules.MaxReplica + 1 },
             // The change itself would fit again, but not with all limits raised.
             _ => terms with { Limits = terms.Limits with { MaxCommandBytes = 1000, MaxBlockBytes = (int)EpochFile.EncodedBytes(terms) + 50 } },

@@ -64,7 +64,7 @@ public sealed class OwnerRulesTests
     {
         var from = new QuorumCertificate(new VoteStatement(Listed.Epoch, new View(7), new BlockId(Digest.Of([1])), Phase.Generic), Signature.None);
         var moved = Listed.Validators.Select(one => one with { Address = one.Address with { Host = "gamma.example" } });
-        NextEpoch[] covers = [NextEpoch.Draft(Listed), NextEpoch.Draft(Listed, moved), NextEpoch.Draft(Listed, salvage: new(Salvage.FirstView, from))];
+        NextEpoch[] covers = [NextEpoch.Draft(Listed), NextEpoch.Draft(Listed, moved), NextEpoch.Draft(Listed, salvage: Salvage.Of(from, new([1])))];
 
         Assert.All(covers, cover => Assert.Null(ProblemOf(Listed, cover.Configuration.Terms)));
         Assert.All(covers, cover => Assert.Contains(problem, ProblemOf(Listed, Edits[edit](cover.Configuration.Terms)), StringComparison.Ordinal));
@@ -322,7 +322,7 @@ public sealed class OwnerRulesTests
             next = Approved(next, node);
 
         var problem = next.Problem(current);
-        Assert.Equal(problem is null, new ApprovedChanges(current, 1).IsApproved(next.ToChange(current.Limits)));
+        Assert.Equal(problem is null && terms.Salvage is null, new ApprovedChanges(current, 1).IsApproved(next.ToChange(current.Limits)));
         return problem;
     }
 }

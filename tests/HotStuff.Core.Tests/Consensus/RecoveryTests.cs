@@ -208,17 +208,6 @@ public sealed class RecoveryTests
         Assert.Empty(Assert.IsType<Proposal>(Assert.Single(asked.OfType<Effect.Broadcast>()).Message).Block.Batches);
     }
 
-    [Fact]
-    public void An_idle_leader_proposes_nothing_for_a_restored_replica_whose_floor_only_a_salvage_can_pass()
-    {
-        var replica = _inputs.Started(1);
-
-        var asked = replica.Take(_inputs, new Inquiry(new ReplicaId(3), Number) { Floor = Salvage.FirstView });
-
-        Assert.Empty(asked.OfType<Effect.Broadcast>());
-        Assert.Contains(asked, effect => effect is Effect.Send { Message: Recollection });
-    }
-
     [Theory]
     [InlineData(0, true)]
     [InlineData(1, true)]
@@ -249,10 +238,10 @@ public sealed class RecoveryTests
         foreach (var block in blocks)
             tree.Add(block, null);
         var safety = _inputs.Safety(0, SafetyRecord.Initial(_inputs.GenesisQc));
-        safety.RaiseFloor(new View(5), atMost: null);
+        safety.RaiseFloor(new View(5));
         safety.ReplaceLostLock(new View(1));
 
-        safety.RaiseFloor(new View(5), atMost: null);
+        safety.RaiseFloor(new View(5));
         Assert.Equal(Refusal.BelowFloor, safety.SignVote(blocks[1], tree, out _));
         safety.ReplaceLostLock(new View(1));
         Assert.Null(safety.SignVote(blocks[1], tree, out _));

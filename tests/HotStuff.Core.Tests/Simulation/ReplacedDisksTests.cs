@@ -24,7 +24,7 @@ public sealed class ReplacedDisksTests
     }
 
     [Fact]
-    public void Without_a_salvage_replicas_that_lost_their_last_votes_give_no_status()
+    public void Replicas_that_lost_their_last_votes_give_no_status()
     {
         var cluster = Start("fast", 4);
         var statuses = new HashSet<int>();

@@ -63,29 +63,15 @@ public sealed class CatchUpPaceTests
         Assert.DoesNotContain(run.Requests, asked => (asked.Request as SyncRequest.OfSnapshot)?.Snapshot == Old.Stored.Manifest.Digest);
     }
 
-    [Theory]
-    [InlineData(100, 100)]
-    [InlineData(349, 100)]
-    [InlineData(350, 350)]
-    public void A_restored_replica_without_state_downloads_no_checkpoint_above_its_commit(int committed, int expected)
-    {
-        var run = AllWith(Old);
-        run.Peers[1].Snapshots = run.Peers[2].Snapshots = [Old, Newest];
-
-        run.Fetch(new SyncInput.FetchState(Doubtful: new DoubtfulBlocks(Epoch.Genesis, new Height(committed))));
-
-        Assert.Equal(expected, run.FetchedSnapshot);
-    }
-
     [Fact]
     public void A_peer_whose_checkpoint_was_of_no_use_is_asked_again()
     {
-        var run = AllWith(Newest);
-        run.After(10 * Timeout, () => Array.ForEach(run.Peers, peer => peer.Snapshots = [Old]));
+        var run = AllWith(Old);
+        run.After(10 * Timeout, () => Array.ForEach(run.Peers, peer => peer.Snapshots = [Newest]));
 
-        run.Fetch(new SyncInput.FetchState(Doubtful: new DoubtfulBlocks(Epoch.Genesis, new Height(100))));
+        run.Fetch(new SyncInput.FetchState(AtLeast: new Height(101)));
 
-        Assert.Equal(100, run.FetchedSnapshot);
+        Assert.Equal(350, run.FetchedSnapshot);
     }
 
     [Theory]

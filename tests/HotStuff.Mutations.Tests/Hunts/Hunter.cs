@@ -28,10 +28,7 @@ public static class Hunter
         Invariants.DefaultJudges = judges;
         try
         {
-            if (hunt == StoryMutations.Hunt)
-                StorySearch.Run(StorySearch.Short);
-            else
-                (NodeHunts.Searches.GetValueOrDefault(hunt) ?? Hunts[hunt])();
+            (NodeHunts.Searches.GetValueOrDefault(hunt) ?? Hunts[hunt])();
             return null;
         }
         catch (InvariantBrokenException broken)

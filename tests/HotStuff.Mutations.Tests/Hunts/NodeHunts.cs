@@ -17,7 +17,6 @@ internal static class NodeHunts
         ["member: old batches"] = () => SearchAll(Tactics.OldBatches, HasDisaster),
         ["member: old disk"] = () => SearchAll(Tactics.OldDisk, HasDisaster),
         ["member: lost epoch"] = () => SearchAll(Tactics.OldDisk, HasDisaster, mishap: Mishap.LostEpoch),
-        ["member: drill"] = () => SearchAll(default, HasDisaster, mishap: Mishap.Drill),
         ["member: withdrawn restore"] = () => SearchAll(default, HasDisaster, mishap: Mishap.WithdrawnRestore),
         ["member: connections"] = () => SearchAll(Tactics.Connections, _ => true),
         ["member: guests"] = () => SearchAll(Tactics.Guests, _ => true),

@@ -45,24 +45,6 @@ internal static class Recovery
             throw new InvariantBrokenException("ViewSync", $"{count} replicas with new disks never vote again");
     }
 
-    /// <summary>
-    /// More replicas get new disks than can be tolerated, and operators tell one of them from which block the chain continues.
-    /// </summary>
-    /// <param name="protocol">The variant.</param>
-    /// <param name="isForgotten">Whether the replica that still has its safety record crashes first.</param>
-    public static void Decision(string protocol, bool isForgotten = false)
-    {
-        var (cluster, replaced) = Replace(protocol, 3);
-        cluster.Run(5 * Arena.Second);
-        var committee = cluster.Keys.Committee;
-        var from = cluster.Replicas[0].Replica.HighestCertified ?? throw new InvalidOperationException("nothing is certified");
-        if (isForgotten)
-            cluster.Replicas[0].Crash();
-        cluster.Submit(replaced[0].Id, ModelEpochs.Create(committee, [.. committee.Validators], protocol, new Salvage(Salvage.FirstView, from)));
-        if (!cluster.RunUntil(() => replaced.All(replica => replica.Epoch.Committee.Epoch == new Epoch(1)), 30 * Arena.Second))
-            throw new InvariantBrokenException("EventualCommit", "the chain does not continue from the block that the operators chose");
-    }
-
     private static (SimulatedCluster Cluster, IReadOnlyList<SimulatedReplica> Replaced) Replace(string protocol, int count)
     {
         var cluster = new SimulatedCluster(4, Arena.Quick, protocol: protocol);

@@ -19,8 +19,6 @@ internal static class Scenarios
         ["late answer basic"] = () => Recovery.LateAnswer("basic"),
         ["a new disk chained"] = () => Recovery.NewDisks("chained", 1),
         ["two new disks chained"] = () => Recovery.NewDisks("chained", 2),
-        ["decision of operators chained"] = () => Recovery.Decision("chained"),
-        ["decision of operators about what nobody remembers"] = () => Recovery.Decision("fast", isForgotten: true),
         ["view change beside a recovery chained"] = () => Recovery.ViewChange("chained"),
         ["two blocks of a leader"] = OneRound.TwoBlocks,
         ["a block in another view"] = OneRound.AnotherView,

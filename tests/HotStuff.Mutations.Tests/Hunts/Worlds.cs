@@ -13,7 +13,7 @@ internal static class Worlds
 
     // The mutants of the voting rules need no attack on dissemination, and simulations without one are faster.
     private static readonly string[] OfVoting = [.. FaultKinds.Names.Except(["settings", "pipelining", "clients", "improvisers"])];
-    private static readonly string[] OfOneEpoch = [.. OfVoting.Except(["reconfigure", "salvage"])];
+    private static readonly string[] OfOneEpoch = [.. OfVoting.Except(["reconfigure"])];
 
     /// <summary>
     /// Long searches, which end at the first violation. Each skips the seeds without the faults that it needs.
@@ -35,10 +35,9 @@ internal static class Worlds
                 FastWith(fault => fault is Fault.Byzantine { Behaviour: WrongClock.Name }, fault => fault is Fault.ShortViews),
             ["worlds of full mailboxes"] = FastWith(fault => fault is Fault.Reconfigure, fault => fault is Fault.Stall),
             ["worlds of partitions fast"] = FastWith(fault => fault is Fault.Partition, fault => fault is Fault.Byzantine),
-            ["worlds of salvages fast"] = FastWith(fault => fault is Fault.Salvage),
-            // The model has no steps for a salvage or a restored disk.
+            // The model has no steps for a restored disk.
             ["worlds of epochs"] = With(
-                new WorldSpec { Faults = [.. OfVoting.Except(["salvage", "restore"])] }, fault => fault is Fault.Reconfigure).Take(SearchedSeeds),
+                new WorldSpec { Faults = [.. OfVoting.Except(["restore"])] }, fault => fault is Fault.Reconfigure).Take(SearchedSeeds),
         };
 
     public static IReadOnlyDictionary<string, Action> Hunts { get; } =

@@ -17,7 +17,7 @@ public sealed class RestoredChainTests : IAsyncLifetime
     {
         _cluster = await FakeCluster.StartAsync(isSigned: true);
         var first = EpochChain.Of(_cluster.Genesis);
-        var salvage = SalvageChoice.Decide(Salvage.FirstView, Block.GenesisCertificate(first.Latest.ChainId), isRestore: true);
+        var salvage = Salvage.Of(Block.GenesisCertificate(first.Latest.ChainId), new([1]));
         _ordinary = FakeCluster.Prove(first, NextEpoch.Draft(first.Latest), new Height(9), _cluster.SignerOf);
         _restored = FakeCluster.Prove(first, NextEpoch.Draft(first.Latest, salvage: salvage), new Height(1), _cluster.SignerOf);
     }

@@ -101,7 +101,7 @@ public sealed class RetiredKeysTests : IAsyncLifetime
         await using var client = await _cluster.ConnectAsync();
         var proven = await client.SubmitWithReceiptAsync(Command).Soon();
         var height = proven.Height.Number;
-        var salvage = NextEpoch.Draft(First.Latest, salvage: new Salvage(Salvage.FirstView, Block.GenesisCertificate(First.Latest.ChainId)));
+        var salvage = NextEpoch.Draft(First.Latest, salvage: Salvage.Of(Block.GenesisCertificate(First.Latest.ChainId), new([1])));
         var renewal = NextEpoch.Draft(First.Latest, (await _cluster.NextAsync(First, [0, 1, 2, 3], renewed: [0, 1, 2, 3])).Latest.Validators);
 
         Assert.Equal("", ProblemWith(EndAt(height + 1)));

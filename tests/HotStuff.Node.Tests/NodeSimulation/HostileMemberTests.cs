@@ -19,13 +19,13 @@ public sealed class HostileMemberTests
 
     [Fact]
     public void A_replica_with_an_older_backup_joins_the_salvage_although_a_member_offers_the_checkpoint_of_its_old_disk() =>
-        Scenario.Of(Tactics.OldDisk, LifeEvent.Disaster).With(plan => plan with { LostBlocks = 80, RestoresOneFromOlderBackup = true })
+        Scenario.Of(Tactics.OldDisk, LifeEvent.Disaster).With(plan => plan with { LostBlocks = 80 })
             .HoldsWith("SnapshotFetched", "disasters");
 
     [Theory]
     [InlineData(nameof(Mishap.LostEpoch), "restores to before an epoch")]
     [InlineData(nameof(Mishap.RepeatedRestore), "restores to before an epoch")]
-    [InlineData(nameof(Mishap.Drill), "drills offered")]
+    [InlineData(nameof(Mishap.WithdrawnRestore), "drills offered")]
     [InlineData(nameof(Mishap.WithdrawnRestore), "withdrawn restores offered")]
     public void A_member_gains_nothing_from_what_the_owners_have_signed_for_another_history(string mishap, string reached) =>
         Scenario.Of(Tactics.OldDisk | Tactics.OldMessages | Tactics.OldBatches, LifeEvent.Disaster)
@@ -49,7 +49,7 @@ public sealed class HostileMemberTests
 
     [Fact]
     public void An_extreme_draft_is_either_noticed_in_the_review_or_can_be_undone() =>
-        Scenario.Of(Tactics.ExtremeDrafts, LifeEvent.Salvage).HoldsWith("extreme drafts approved", "extreme drafts rejected");
+        Scenario.Of(Tactics.ExtremeDrafts, LifeEvent.Disaster).HoldsWith("extreme drafts approved", "extreme drafts rejected");
 
     [Fact]
     public void A_quorum_that_approves_blindly_gives_no_identity_away_with_new_keys_or_a_restore() =>

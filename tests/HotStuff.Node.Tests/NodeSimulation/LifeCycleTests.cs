@@ -89,7 +89,7 @@ public sealed class LifeCycleTests
         {
             var backup = await owners.TakeAsync();
             seeded.Crash(TimeSpan.FromSeconds(1), losesPower: false);
-            owners.Restore(seeded, backup, chainLostAt: null);
+            owners.Restore(seeded, backup, id: null);
         });
         seeded.Drive.DamagedDatabases.UnionWith(seeded.Drive.State.Names);
         seeded.Drive.DamagedSnapshots.UnionWith(seeded.Drive.Snapshots.All.Select(snapshot => snapshot.Manifest.Digest));

@@ -226,32 +226,6 @@ public sealed class EpochPaletteTests : PaletteTest, IDisposable
     }
 
     [Fact]
-    public async Task A_salvage_whose_view_is_far_in_the_future_is_not_approved()
-    {
-        var view = Salvage.ViewAt(TimeProvider.System.GetUtcNow().AddYears(10));
-        var file = Save(NextEpoch.Draft(Current, salvage: new Salvage(view, Block.GenesisCertificate(Current.ChainId))));
-
-        Assert.Contains("more than a day ahead", await ProblemAsync("epoch approve epoch-1.json"), StringComparison.Ordinal);
-        Assert.Empty(NextEpoch.Load(file).Approvals);
-    }
-
-    [Fact]
-    public async Task The_approval_of_a_salvage_names_the_remembered_epochs_that_it_loses_and_the_keys_that_it_revives()
-    {
-        Node.Genesis.Save(Path.Combine(_directory, "genesis.json"));
-        Node.Genesis = Genesis.Load(Path.Combine(_directory, "genesis.json"));
-        EpochMemory.Of(Node.Genesis)!.Remember(
-            FakeCluster.Prove(EpochChain.Of(Node.Genesis), Replace(new(3)), new Height(5), one => Node.Keys[one.Replica.Index].CreateSigner()));
-        Save(NextEpoch.Draft(Current, salvage: new Salvage(Salvage.ViewAt(TimeProvider.System.GetUtcNow()), Block.GenesisCertificate(Current.ChainId))));
-
-        var printed = string.Join('\n', await LinesAsync("epoch approve epoch-1.json"));
-
-        Assert.Contains("you remember later epochs, up to epoch 1", printed, StringComparison.Ordinal);
-        Assert.Contains("makes the old keys of r3 valid again", printed, StringComparison.Ordinal);
-        Assert.DoesNotContain("old keys of r2", printed, StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task A_draft_has_new_replicas_with_keys_beside_it()
     {
         var lines = await LinesAsync("epoch draft --replace 3 --hosts e.example --open --protocol chained");

@@ -140,7 +140,6 @@ public sealed class ApiTests
         Assert.Equal("the last committed block is 101 views behind the highest certificate", Reason(status with { HighQcView = new View(110) }));
         Assert.Null(Reason(status with { Committed = new Height(108), HighQcView = new View(109) }));
         Assert.Equal("it diverged from other replicas at block 7", Reason(status with { DivergedAt = new Height(7) }));
-        Assert.StartsWith("it follows a salvage", Reason(status with { View = Salvage.FirstView.Previous }), StringComparison.Ordinal);
         Assert.Equal("it is starting", Readiness.Of(node, node.Report with { Protocol = null }).Reason);
         Assert.Equal("it does not answer", Readiness.Of(node, null).Reason);
         Assert.Equal(

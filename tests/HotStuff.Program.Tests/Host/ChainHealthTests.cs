@@ -58,7 +58,6 @@ public sealed class ChainHealthTests
     [InlineData((int)Stalled, "check the network and all clocks")]
     [InlineData((int)Recovering, "start all replicas")]
     [InlineData((int)LostVotes, "see \"Power failure\"")]
-    [InlineData((int)InSalvage, "see \"Salvage a halted chain\"")]
     public void A_halt_is_reported_with_the_next_step(int condition, string step)
     {
         var health = Of(Good, Good, Says((ReplicaCondition)condition), Says((ReplicaCondition)condition));
@@ -101,7 +100,7 @@ public sealed class ChainHealthTests
     }
 
     [Fact]
-    public void A_wrong_clock_is_named_during_a_salvage_but_a_slow_answer_is_not_taken_for_one()
+    public void A_wrong_clock_is_named_during_a_recovery_but_a_slow_answer_is_not_taken_for_one()
     {
         var asked = new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
@@ -111,10 +110,10 @@ public sealed class ChainHealthTests
                 "  r0, r3 (gamma): the clock is at least 11 s behind this machine's; either side may be wrong, so synchronize all clocks",
             ],
             Clocks(At(-60), At(0), At(600), At(-11)));
-        Assert.Empty(Clocks(At(-10), At(40), Says(InSalvage), null));
-        Assert.Single(Clocks(At(0), At(0), At(0), new(Says(InSalvage)) { ClockMs = ulong.MaxValue }));
+        Assert.Empty(Clocks(At(-10), At(40), Says(Recovering), null));
+        Assert.Single(Clocks(At(0), At(0), At(0), new(Says(Recovering)) { ClockMs = ulong.MaxValue }));
 
-        StatusReply At(int seconds) => new(Says(InSalvage)) { ClockMs = (ulong)asked.AddSeconds(seconds).ToUnixTimeMilliseconds() };
+        StatusReply At(int seconds) => new(Says(Recovering)) { ClockMs = (ulong)asked.AddSeconds(seconds).ToUnixTimeMilliseconds() };
 
         IEnumerable<string> Clocks(params StatusReply?[] replies) =>
             new ChainHealth(Of(replies).Chain, Names) { Asked = (asked, asked.AddSeconds(30)) }.Lines()
@@ -131,7 +130,7 @@ public sealed class ChainHealthTests
         });
 
     [Fact]
-    public void A_liar_can_neither_hide_a_halt_nor_recommend_a_salvage() => Assert.All(Enum.GetValues<ReplicaCondition>(), lie =>
+    public void A_liar_can_neither_hide_a_halt_nor_recommend_a_restore() => Assert.All(Enum.GetValues<ReplicaCondition>(), lie =>
         Assert.Contains("Nothing is committed", Of(Says(Stalled), Says(Stalled), Good, Says(lie)).Failure(), StringComparison.Ordinal));
 
     [Fact]
@@ -140,16 +139,6 @@ public sealed class ChainHealthTests
         Assert.Equal(ChainVerdict.Unknown, Of(Good, Good, null, null).Verdict);
         Assert.Equal(ChainVerdict.Halted, Of(Says(TooFewPeers), Good, null, null).Verdict);
         Assert.NotNull(Of(Good, Good, Says(NoAnswer), Says(NoAnswer)).Failure());
-    }
-
-    [Fact]
-    public void Replicas_in_the_views_of_a_salvage_are_reported_although_they_claim_to_be_ready()
-    {
-        var skipped = new StatusReply(Good) { View = (ulong)Salvage.FirstView.Previous.Number };
-
-        Assert.Equal(ChainVerdict.Halted, Of(Good, Good, skipped, skipped).Verdict);
-        Assert.Equal(ChainVerdict.Degraded, Of(Good, Good, Good, skipped).Verdict);
-        Assert.StartsWith("  r3 (gamma): following a salvage", Of(Good, Good, Good, skipped).Lines().Last(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -24,9 +24,10 @@ public sealed class InstallScriptTests : IDisposable
     }
 
     [PlatformFact(Needs.Unix)]
-    public async Task The_services_start_only_after_the_nodes_user_has_restored_the_data()
+    public async Task The_services_start_only_after_the_nodes_user_has_restored_the_data_and_written_the_salvage()
     {
         (await InProcess.RunAsync("provision", "--hosts", "a", "--machine", "events", "--out", _directory.File("out"))).Succeeded();
+        var id = $"{Home}/node/data/restore.id";
 
         Assert.DoesNotContain("systemctl", await InstallAsync(restore: "false", "damaged.backup"), StringComparison.Ordinal);
         Assert.DoesNotContain("systemctl", await InstallAsync(restore: "true", "good.backup", "--dry-run"), StringComparison.Ordinal);
@@ -34,12 +35,13 @@ public sealed class InstallScriptTests : IDisposable
         Assert.Equal(
             $"""
             -u hotstuff -- /bin/sh restore good.backup --lost-chain --genesis {Home}/node/genesis.json --data {Home}/node/data --machine events
-            Draft that salvage in your own folder, with your genesis file and copies.
-            systemctl daemon-reload
-            systemctl enable --now hotstuff
+            Nothing is started yet. Draft and approve the salvage of the restore 7-a-b
+            in your own folder, with your genesis file and copies. Then run: sh {Home}/install --salvage - < FILE
 
             """,
-            await InstallAsync(restore: $"mkdir -p {Home}/node/data/CURRENT", "good.backup", "--lost-chain"));
+            await InstallAsync(restore: $"mkdir -p {Home}/node/data/CURRENT; echo 7-a-b > {id}", "good.backup", "--lost-chain"));
+        Assert.DoesNotContain("systemctl", await InstallAsync(restore: "true"), StringComparison.Ordinal);
+        Assert.EndsWith("systemctl enable --now hotstuff\n", await InstallAsync(restore: $"rm {id}", "--salvage", "-"), StringComparison.Ordinal);
     }
 
     [PlatformFact(Needs.Unix)]

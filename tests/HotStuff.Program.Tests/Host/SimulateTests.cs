@@ -10,7 +10,7 @@ public sealed class SimulateTests
     [InlineData("--seeds is '9..3'; allowed: FROM..TO, whole numbers from 0 to 2147483647, the first not above the last", "--seeds", "9..3")]
     [InlineData("--seeds is '7'; allowed: FROM..TO, whole numbers from 0 to 2147483647, the first not above the last", "--seeds", "7")]
     [InlineData(
-        "--faults has 'rain'; allowed: all, none, or some of loss, duplication, reordering, partition, filter, crash, blackout, disk, clock, byzantine, restore, reconfigure, time, timeouts, snapshots, salvage, stall, load, settings, pipelining, clients, improvisers", "--faults", "loss,rain")]
+        "--faults has 'rain'; allowed: all, none, or some of loss, duplication, reordering, partition, filter, crash, blackout, disk, clock, byzantine, restore, reconfigure, time, timeouts, snapshots, stall, load, settings, pipelining, clients, improvisers", "--faults", "loss,rain")]
     [InlineData("--protocol is 'paxos'; allowed: chained, hotstuff2, basic, fast", "--protocol", "paxos")]
     [InlineData("--leaders is 'me'; allowed: round-robin, reputation, shuffled, any", "--leaders", "me")]
     [InlineData("--replicas is '0'; allowed: a whole number from 1 to 64", "--replicas", "0")]

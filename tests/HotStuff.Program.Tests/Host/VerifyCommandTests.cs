@@ -133,7 +133,7 @@ public sealed class VerifyCommandTests
         var first = EpochChain.Of(genesis);
         var second = EndAt(first, 5);
         var receipt = ReceiptOf(genesis, signer, KeyValueCommand.Put("a"u8, "b"u8), [0], second, height: 8);
-        var salvage = NextEpoch.Draft(second.Latest, salvage: new Salvage(Salvage.FirstView, second.End!.Opening));
+        var salvage = NextEpoch.Draft(second.Latest, salvage: Salvage.Of(second.End!.Opening, new([1])));
 
         await AssertAsync(EndAt(second, 9), problem: "");
         await AssertAsync(EndAt(second, 8), problem: "");

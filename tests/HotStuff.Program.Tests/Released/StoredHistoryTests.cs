@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using HotStuff.Host.Tests.Running;
 
 namespace HotStuff.Released.Tests;
 
@@ -171,21 +172,19 @@ public sealed class StoredHistoryTests : IDisposable
     public async Task A_chain_that_the_release_restored_can_be_restored_again_from_its_backups_and_its_archive(string name)
     {
         var chain = _files.Extract(name);
-        var (backup, archive, next) = ($"{chain}/after.backup", $"{chain}/archive", $"{chain}/epoch-2.json");
+        var (backup, archive) = ($"{chain}/after.backup", $"{chain}/archive");
         Directory.Delete($"{chain}/data", recursive: true);
         for (var i = 0; i < 4; i++)
         {
-            string[] copies = i == 0 ? [$"{chain}/before.backup", archive] : i == 1 ? [archive] : [backup, archive];
+            string[] copies = i == 0 ? [$"{chain}/before.backup", backup, archive] : [backup, archive];
             await RunAsync(chain, ["restore", .. copies, "--data", $"{chain}/data/replica-{i}", "--lost-chain"]);
         }
 
+        await LostChain.SalvageAsync(
+            chain, [.. Enumerable.Range(0, 4).Select(i => ($"{chain}/replica-{i}.key", $"{chain}/data/replica-{i}"))], backup, archive);
         try
         {
             (await Tool.RunAsync(Eventually.Deadline, "up", "--dir", chain)).Succeeded();
-            await RunAsync(chain, "epoch", "salvage", "--backup", backup, "--backup", archive, "--out", next);
-            for (var i = 0; i < 3; i++)
-                await RunAsync(chain, "epoch", "approve", next, "--key", $"{chain}/replica-{i}.key", "--yes");
-            await RunAsync(chain, "epoch", "submit", next);
 
             var entries = await RunAsync(chain, "kv", "scan", "--hex");
             Assert.Equal(await File.ReadAllTextAsync($"{chain}/entries.expected"), entries, ignoreLineEndingDifferences: true);

@@ -2,6 +2,7 @@ using System.Text.Json;
 using HotStuff.Client;
 using HotStuff.Cluster;
 using HotStuff.Crypto;
+using HotStuff.Host.Tests.Running;
 using HotStuff.Offline;
 using HotStuff.StateMachine;
 using HotStuff.Typed;
@@ -100,29 +101,27 @@ public sealed class StoredOldChainTests : IAsyncLifetime
 
     private string Extract(string name) => _files.Extract($"format-7/{name}");
 
-    /// <summary>Follows docs/operate/backup.md, "Restore at new addresses".</summary>
+    /// <summary>Follows docs/operate/restore.md, "Restore at new addresses".</summary>
     private async Task<string> RestoreAsync(string name)
     {
         var chain = Extract(name);
-        var (directory, backup, archive, next) = (new ClusterDirectory(chain), $"{chain}/chain.backup", $"{chain}/archive", $"{chain}/next.json");
+        var (directory, backup, archive) = (new ClusterDirectory(chain), $"{chain}/chain.backup", $"{chain}/archive");
         var replicas = Genesis.Load(directory.GenesisFile).Validators.Select(validator => validator.Replica).ToList();
         var port = FreePorts.BasePort(replicas.Count);
         var moves = replicas.Select(replica => $"{replica.Index}=127.0.0.1:{port + replica.Index}");
         await RunAsync(chain, "addresses", "--move", string.Join(',', moves), "--out", directory.GenesisFile);
         var genesis = Genesis.Load(directory.GenesisFile);
-        foreach (var replica in replicas)
-        {
-            var settings = directory.NodeSettings(replica);
+        var nodes = replicas.ConvertAll(replica => directory.NodeSettings(replica));
+        foreach (var settings in nodes)
             await RunAsync(chain, "restore", backup, archive, "--data", settings.DataDirectory, "--lost-chain");
+        await LostChain.SalvageAsync(chain, nodes.ConvertAll(settings => (settings.KeyFile, settings.DataDirectory)), backup, archive);
+        foreach (var settings in nodes)
+        {
             _signers.Add(ReplicaKeyFile.Load(settings.KeyFile, genesis));
-            settings = settings with { Ops = settings.Ops with { Enabled = false } };
-            _nodes.Add(await ReplicaNode.StartAsync(settings, genesis, _signers[^1], MachineOf(chain), []));
+            var alone = settings with { Ops = settings.Ops with { Enabled = false } };
+            _nodes.Add(await ReplicaNode.StartAsync(alone, genesis, _signers[^1], MachineOf(chain), []));
         }
 
-        await RunAsync(chain, "epoch", "salvage", "--backup", backup, "--backup", archive, "--out", next);
-        foreach (var replica in replicas)
-            await RunAsync(chain, "epoch", "approve", next, "--key", directory.KeyFile(replica), "--yes");
-        await RunAsync(chain, "epoch", "submit", next);
         return chain;
     }
 }

@@ -34,7 +34,8 @@ public sealed class KeyReplacementTests : IDisposable
         var payment = await PayAsync("authority", "invoice-1");
 
         await OnChainAsync("epoch", "draft", "--replace-authority", $"alpha={replacement}", "--owner", $"beta={beta}");
-        await BeginAsync("epoch-1.json", "--vouch-for", "beta");
+        await OnChainAsync("epoch", "approve", "epoch-1.json", "--key", "replica-0.key", "--yes", "--vouch-for", "beta");
+        await OnChainAsync("epoch", "submit", "epoch-1.json");
 
         Assert.Equal(payment, await PayAsync("new", "invoice-1"));
         var later = await PayAsync("new", "invoice-2");
@@ -48,10 +49,12 @@ public sealed class KeyReplacementTests : IDisposable
         Assert.Equal([alpha, alpha], payments.Select(line => $"{line["authority"]}"));
 
         await OnChainAsync("restore", "monday.backup", "--data", "restored", "--lost-chain");
+        var id = (await File.ReadAllTextAsync(_directory.File("restored/restore.id"))).Trim();
+        await OnChainAsync("epoch", "salvage", "--backup", "monday.backup", "--restored", id);
+        await OnChainAsync("epoch", "approve", "epoch-2.json", "--key", "replica-0.key", "--restored", id, "--yes");
+        await OnChainAsync("restore", "--salvage", "epoch-2.json", "--data", "restored");
         using var second = Start("restored");
         await second.LineWithAsync("Application started");
-        await OnChainAsync("epoch", "salvage", "--backup", "monday.backup");
-        await BeginAsync("epoch-2.json");
 
         Assert.Equal((payment, later), (await PayAsync("new", "invoice-1"), await PayAsync("new", "invoice-2")));
         Assert.Equal(new Position(alpha, beta, -50), Assert.Single(await AsAsync("new", client => client.ReadAsync(new GetPositions()))));
@@ -91,12 +94,6 @@ public sealed class KeyReplacementTests : IDisposable
         "dotnet", _directory.Path, Service, "--urls", "http://127.0.0.1:0", "--HotStuff:KeyFile=replica-0.key", "--HotStuff:Ops:Enabled=false",
         $"--HotStuff:DataDirectory={data}", $"--HotStuff:ArchiveDirectory={data}-archive",
         "--HotStuffClient:ClientKeyFile=beta-client.key", "--HotStuffClient:GrantFile=beta.grant");
-
-    private async Task BeginAsync(string file, params string[] options)
-    {
-        await OnChainAsync(["epoch", "approve", file, "--key", "replica-0.key", "--yes", .. options]);
-        await OnChainAsync("epoch", "submit", file);
-    }
 
     private Task OnChainAsync(params string[] arguments) => RunAsync([.. arguments, "--genesis", "genesis.json"]);
 

@@ -34,106 +34,105 @@ namespace HotStuff.ClientProtocol {
             "ZXNzaW9uEhEKCWNsaWVudF9pZBgBIAEoDBITCgtzZXNzaW9uX2tleRgCIAEo",
             "DBIRCglzaWduYXR1cmUYAyABKAwiRwoGU2lnbmVkEgwKBHR5cGUYASABKA0S",
             "DwoHbWVzc2FnZRgCIAEoDBIRCglzaWduYXR1cmUYAyABKAwSCwoDbWFjGAQg",
-            "ASgMIrwDCgdXZWxjb21lEg8KB3JlcGxpY2EYASABKA0SCQoBbhgCIAEoDRIJ",
+            "ASgMIq0DCgdXZWxjb21lEg8KB3JlcGxpY2EYASABKA0SCQoBbhgCIAEoDRIJ",
             "CgFmGAMgASgNEhkKEW1heF9jb21tYW5kX2J5dGVzGAQgASgNEg4KBndpbmRv",
             "dxgFIAEoDRIaChJtYXhfYmF0Y2hfY29tbWFuZHMYBiABKA0SFwoPbWF4X2Jh",
             "dGNoX2J5dGVzGAcgASgNEg8KB3ZlcnNpb24YCCABKAkSDgoGaGVpZ2h0GAkg",
             "ASgEEg0KBW5vbmNlGAogASgMEg0KBWVwb2NoGAsgASgEEhcKD2tub3dzX2Fk",
             "ZHJlc3NlcxgMIAEoCBIVCg1zZXJ2ZXNfbGF0ZXN0GA0gASgIEhYKDnB1c2hl",
             "c19jaGFuZ2VzGA4gASgIEhYKDmV4Y2hhbmdlc19rZXlzGA8gASgIEi0KB2hp",
-            "c3RvcnkYECADKAsyHC5ob3RzdHVmZi5jbGllbnQuSGlzdG9yeU1hcmsSEwoL",
-            "aXNfcmVzdG9yZWQYESABKAgSEgoKaGlzdG9yeV9pZBgSIAEoDBIZChF0cmFj",
-            "ZXNfcGVyX3NlY29uZBgUIAEoDRIYChBzZW5kc19oZWFydGJlYXRzGBUgASgI",
-            "IgsKCUhlYXJ0YmVhdCIsCgtIaXN0b3J5TWFyaxINCgVlbmRlZBgBIAEoBBIO",
-            "CgZkaWdlc3QYAiABKAwirwEKB1JlZnVzZWQSLwoGcmVhc29uGAEgASgOMh8u",
-            "aG90c3R1ZmYuY2xpZW50LlJlZnVzZWQuUmVhc29uEgwKBHRleHQYAiABKAki",
-            "ZQoGUmVhc29uEgsKB1VOS05PV04QABIPCgtXUk9OR19DSEFJThABEhEKDVdS",
-            "T05HX1ZFUlNJT04QAhIYChRUT09fTUFOWV9DT05ORUNUSU9OUxADEhAKDFRM",
-            "U19SRVFVSVJFRBAEIlUKBlN1Ym1pdBINCgViYXRjaBgBIAEoDBINCgVyZXRy",
-            "eRgCIAEoCBIXCg90cmFjZWRfc2VxdWVuY2UYCiABKAQSFAoMdHJhY2VfcGFy",
-            "ZW50GAsgASgMIrcBCgdSZXBsaWVzEg8KB3JlcGxpY2EYASABKA0SLQoHYmF0",
-            "Y2hlcxgCIAMoCzIcLmhvdHN0dWZmLmNsaWVudC5CYXRjaFJlc3VsdBIRCglz",
-            "aWduYXR1cmUYAyABKAwSGgoNbmV4dF9wcm9wb3NlchgEIAEoDUgAiAEBEg0K",
-            "BWVwb2NoGAUgASgEEgsKA21hYxgGIAEoDBIPCgdpc190cmVlGAcgASgIQhAK",
-            "Dl9uZXh0X3Byb3Bvc2VyImcKC0JhdGNoUmVzdWx0EhYKDmZpcnN0X3NlcXVl",
-            "bmNlGAEgASgEEg0KBWNvdW50GAIgASgNEg8KB3Jlc3VsdHMYAyABKAwSDgoG",
-            "aGVpZ2h0GAQgASgEEhAKCGNvbW1hbmRzGAUgASgMIsACCghSZWplY3RlZBIW",
-            "Cg5maXJzdF9zZXF1ZW5jZRgBIAEoBBINCgVjb3VudBgCIAEoDRIwCgZyZWFz",
-            "b24YAyABKA4yIC5ob3RzdHVmZi5jbGllbnQuUmVqZWN0ZWQuUmVhc29uEgwK",
-            "BHRleHQYBCABKAkSFgoOcmV0cnlfYWZ0ZXJfbXMYBSABKA0SDgoGaGVpZ2h0",
-            "GAYgASgEEhAKCGNvbW1hbmRzGAcgASgMEi4KBnJpZ2h0cxgIIAEoCzIeLmhv",
-            "dHN0dWZmLmNsaWVudC5MYWNraW5nUmlnaHRzImMKBlJlYXNvbhILCgdVTktO",
-            "T1dOEAASDQoJVE9PX0xBUkdFEAESDgoKT1ZFUkxPQURFRBACEg8KC1dJTkRP",
-            "V19GVUxMEAMSDwoLQkFEX1NFR01FTlQQBBILCgdFWFBJUkVEEAUiPQoNTGFj",
-            "a2luZ1JpZ2h0cxINCgVlcG9jaBgBIAEoBBIOCgZkZW5pZWQYAiABKAgSDQoF",
-            "ZmluYWwYAyABKAgiagoMUXVlcnlSZXF1ZXN0EgoKAmlkGAEgASgEEg0KBXF1",
-            "ZXJ5GAIgASgMEhQKDGxlYXN0X2hlaWdodBgDIAEoBBITCgtjaGVja3BvaW50",
-            "cxgEIAEoDRIUCgxsYXRlc3Rfbm9uY2UYBSABKAwilwEKCUtleVByb29mcxIp",
-            "CgZwcm9vZnMYASADKAsyGS5ob3RzdHVmZi5jbGllbnQuS2V5UHJvb2YSLQoE",
-            "bGFjaxgCIAEoDjIfLmhvdHN0dWZmLmNsaWVudC5LZXlQcm9vZnMuTGFjayIw",
-            "CgRMYWNrEgsKB05PVEhJTkcQABIOCgpDSEVDS1BPSU5UEAESCwoHRU5UUklF",
-            "UxACIr0BCghLZXlQcm9vZhINCgVlcG9jaBgBIAEoBBIOCgZoZWlnaHQYAiAB",
-            "KAQSDQoFYmxvY2sYAyABKAwSDQoFY291bnQYBCABKA0SLQoHZW50cmllcxgF",
-            "IAMoCzIcLmhvdHN0dWZmLmNsaWVudC5Qcm92ZW5FbnRyeRIRCglzaWduYXR1",
-            "cmUYBiABKAwSMgoMc2lnbmVkX3ZhbHVlGAcgASgLMhwuaG90c3R1ZmYuY2xp",
-            "ZW50LlNpZ25lZFZhbHVlIisKC1NpZ25lZFZhbHVlEhIKBXZhbHVlGAEgASgM",
-            "SACIAQFCCAoGX3ZhbHVlImgKC1Byb3ZlbkVudHJ5EhAKCHBvc2l0aW9uGAEg",
-            "ASgNEgsKA2tleRgCIAEoDBISCgV2YWx1ZRgDIAEoDEgAiAEBEg4KBmRpZ2Vz",
-            "dBgEIAEoDBIMCgRwYXRoGAUgAygMQggKBl92YWx1ZSLVAQoKUXVlcnlSZXBs",
-            "eRIKCgJpZBgBIAEoBBIOCgZoZWlnaHQYAiABKAQSDgoGcmVzdWx0GAMgASgM",
-            "EhEKCXNpZ25hdHVyZRgEIAEoDBI0CgdvdXRjb21lGAUgASgOMiMuaG90c3R1",
-            "ZmYuY2xpZW50LlF1ZXJ5UmVwbHkuT3V0Y29tZRIVCg1sYXRlc3RfZGlnZXN0",
-            "GAYgASgMIjsKB091dGNvbWUSDAoIQU5TV0VSRUQQABIKCgZCRUhJTkQQARIK",
-            "CgZGQUlMRUQQAhIKCgZERU5JRUQQAyI8CgxRdWVyeVJlcGxpZXMSLAoHcmVw",
-            "bGllcxgBIAMoCzIbLmhvdHN0dWZmLmNsaWVudC5RdWVyeVJlcGx5IjUKCVN1",
-            "YnNjcmliZRIKCgJpZBgBIAEoBBINCgV0b3BpYxgCIAEoDBINCgVhZnRlchgD",
-            "IAEoBCI5CgRQdXNoEgoKAmlkGAEgASgEEiUKBHBhZ2UYAiABKAsyFy5ob3Rz",
-            "dHVmZi5jbGllbnQuU2lnbmVkInwKClB1c2hlZFBhZ2USDQoFZXBvY2gYASAB",
-            "KAQSDQoFdG9waWMYAiABKAwSDQoFYWZ0ZXIYAyABKAQSDgoGaGVpZ2h0GAQg",
-            "ASgEEgwKBHBhZ2UYBSABKAwSDwoHc2Vzc2lvbhgGIAEoDBISCgpoaXN0b3J5",
-            "X2lkGAcgASgMImwKDVN0YXR1c1JlcXVlc3QSCgoCaWQYASABKAQSFgoOaW5j",
-            "bHVkZV9kaWdlc3QYAiABKAgSGAoQaW5jbHVkZV9ldmlkZW5jZRgDIAEoCBId",
-            "ChVpbmNsdWRlX3BlbmRpbmdfZXBvY2gYCiABKAgiigkKC1N0YXR1c1JlcGx5",
-            "EgoKAmlkGAEgASgEEgwKBHZpZXcYAiABKAQSDgoGbGVhZGVyGAMgASgNEhgK",
-            "EGNvbW1pdHRlZF9oZWlnaHQYBCABKAQSFwoPZXhlY3V0ZWRfaGVpZ2h0GAUg",
-            "ASgEEhMKC2xvY2tlZF92aWV3GAYgASgEEhQKDGhpZ2hfcWNfdmlldxgHIAEo",
-            "BBIUCgxwZWVyc19wcm92ZW4YCCABKA0SGAoQcGVuZGluZ19jb21tYW5kcxgJ",
-            "IAEoBBIQCgh0aW1lb3V0cxgKIAEoBBIOCgZibG9ja3MYCyABKAQSGQoRY29t",
-            "bWFuZHNfZXhlY3V0ZWQYDCABKAQSEgoKZHVwbGljYXRlcxgNIAEoBBIUCgxz",
-            "dGF0ZV9kaWdlc3QYDiABKAwSDwoHdmVyc2lvbhgPIAEoCRIRCgl1cHRpbWVf",
-            "bXMYECABKAQSEwoLY3B1X3NlY29uZHMYESABKAESEQoJcnNzX2J5dGVzGBIg",
-            "ASgEEhMKC29wc19tZW1iZXJzGBMgASgNEhkKEWNoZWNrcG9pbnRfaGVpZ2h0",
-            "GBQgASgEEhUKDW9sZGVzdF9oZWlnaHQYFSABKAQSFgoOYmxvY2tzX2ZldGNo",
-            "ZWQYFiABKAQSGQoRc25hcHNob3RzX2ZldGNoZWQYFyABKAQSFgoOZXZpZGVu",
-            "Y2VfY291bnQYGCABKA0SEAoIZXZpZGVuY2UYGSADKAwSEwoLZGl2ZXJnZWRf",
-            "YXQYHiABKAQSGAoQY3B1X3VzZXJfc2Vjb25kcxgoIAEoARIWCg5yc3NfcGVh",
-            "a19ieXRlcxgpIAEoBBITCgtnY19wYXVzZV91cxgqIAEoBBIQCghnY19jb3Vu",
-            "dBgrIAEoBBIXCg9hbGxvY2F0ZWRfYnl0ZXMYLCABKAQSFwoPcGVlcl9ieXRl",
-            "c19zZW50GC0gASgEEhsKE3BlZXJfYnl0ZXNfcmVjZWl2ZWQYLiABKAQSGQoR",
-            "Y2xpZW50X2J5dGVzX3NlbnQYLyABKAQSHQoVY2xpZW50X2J5dGVzX3JlY2Vp",
-            "dmVkGDAgASgEEg8KB2ZsdXNoZXMYMSABKAQSFQoNcnVsZXNfdmVyc2lvbhg3",
-            "IAEoDRIVCg1wZW5kaW5nX2Vwb2NoGDggASgJEhUKDWRyb3BwZWRfZHJhZnQY",
-            "OSABKAwSGwoTbGF0ZXN0X3R5cGVkX2Zvcm1hdBg6IAEoDRINCgVlcG9jaBg8",
-            "IAEoBBIUCgxvbmx5X2ZvbGxvd3MYPSABKAgSDQoFZmxvb3IYPiABKAQSGQoR",
-            "aGlnaGVzdF9jZXJ0aWZpZWQYPyABKAwSEwoLcmVtZW1iZXJpbmcYQCABKAgS",
-            "EAoIc3RvcHBpbmcYQSABKAgSEQoJY29uZGl0aW9uGEIgASgNEhcKD3Nsb3df",
-            "dmFsaWRhdG9ycxhDIAMoDRIQCghjbG9ja19tcxhEIAEoBBIRCglodW5nX2tp",
-            "bmQYRiABKA0SEQoJaHVuZ19uYW1lGEcgASgJEhMKC2h1bmdfbWVtYmVyGEgg",
-            "ASgJEhMKC2h1bmdfaGVpZ2h0GEkgASgEIhsKCkVwb2NoQmVnYW4SDQoFZXBv",
-            "Y2gYASABKAQiIQoQSGFuZG92ZXJzUmVxdWVzdBINCgVzaW5jZRgBIAEoBCIc",
-            "CglIYW5kb3ZlcnMSDwoHZW5jb2RlZBgBIAMoDCI+CgxQcm9wb3NlRXBvY2gS",
-            "CgoCaWQYASABKAQSDgoGY2hhbmdlGAIgASgMEhIKCndpdGhkcmF3YWwYAyAB",
-            "KAwiPwoNRXBvY2hQcm9wb3NlZBIKCgJpZBgBIAEoBBIPCgdwcm9ibGVtGAIg",
-            "ASgJEhEKCW9ic3RhY2xlcxgDIAEoDSItCg5BZGRyZXNzTm90aWNlcxIKCgJp",
-            "ZBgBIAEoBBIPCgdlbmNvZGVkGAIgAygMIv0BCg1CYWNrdXBSZXF1ZXN0EjEK",
-            "BGtpbmQYASABKA4yIy5ob3RzdHVmZi5jbGllbnQuQmFja3VwUmVxdWVzdC5L",
-            "aW5kEg8KB3N1YmplY3QYAiABKAwSDgoGbnVtYmVyGAMgASgEEhAKCGFyZ3Vt",
-            "ZW50GAQgASgMIoUBCgRLaW5kEg0KCUNIQUxMRU5HRRAAEhAKDEFVVEhFTlRJ",
-            "Q0FURRABEg4KCkNIRUNLUE9JTlQQAhIMCghNQU5JRkVTVBADEgkKBUNIVU5L",
-            "EAQSCQoFUEFHRVMQBRIKCgZCTE9DS1MQBhINCglDT01QTEVURUQQBxINCglD",
-            "SEVDS1NVTVMQCCIvCgtCYWNrdXBSZXBseRINCgVwYXJ0cxgBIAMoDBIRCglp",
-            "c19kZW5pZWQYAiABKAhCGqoCF0hvdFN0dWZmLkNsaWVudFByb3RvY29sYgZw",
-            "cm90bzM="));
+            "c3RvcnkYECADKAsyHC5ob3RzdHVmZi5jbGllbnQuSGlzdG9yeU1hcmsSEgoK",
+            "aGlzdG9yeV9pZBgSIAEoDBIZChF0cmFjZXNfcGVyX3NlY29uZBgUIAEoDRIY",
+            "ChBzZW5kc19oZWFydGJlYXRzGBUgASgISgQIERASIgsKCUhlYXJ0YmVhdCIs",
+            "CgtIaXN0b3J5TWFyaxINCgVlbmRlZBgBIAEoBBIOCgZkaWdlc3QYAiABKAwi",
+            "rwEKB1JlZnVzZWQSLwoGcmVhc29uGAEgASgOMh8uaG90c3R1ZmYuY2xpZW50",
+            "LlJlZnVzZWQuUmVhc29uEgwKBHRleHQYAiABKAkiZQoGUmVhc29uEgsKB1VO",
+            "S05PV04QABIPCgtXUk9OR19DSEFJThABEhEKDVdST05HX1ZFUlNJT04QAhIY",
+            "ChRUT09fTUFOWV9DT05ORUNUSU9OUxADEhAKDFRMU19SRVFVSVJFRBAEIlUK",
+            "BlN1Ym1pdBINCgViYXRjaBgBIAEoDBINCgVyZXRyeRgCIAEoCBIXCg90cmFj",
+            "ZWRfc2VxdWVuY2UYCiABKAQSFAoMdHJhY2VfcGFyZW50GAsgASgMIrcBCgdS",
+            "ZXBsaWVzEg8KB3JlcGxpY2EYASABKA0SLQoHYmF0Y2hlcxgCIAMoCzIcLmhv",
+            "dHN0dWZmLmNsaWVudC5CYXRjaFJlc3VsdBIRCglzaWduYXR1cmUYAyABKAwS",
+            "GgoNbmV4dF9wcm9wb3NlchgEIAEoDUgAiAEBEg0KBWVwb2NoGAUgASgEEgsK",
+            "A21hYxgGIAEoDBIPCgdpc190cmVlGAcgASgIQhAKDl9uZXh0X3Byb3Bvc2Vy",
+            "ImcKC0JhdGNoUmVzdWx0EhYKDmZpcnN0X3NlcXVlbmNlGAEgASgEEg0KBWNv",
+            "dW50GAIgASgNEg8KB3Jlc3VsdHMYAyABKAwSDgoGaGVpZ2h0GAQgASgEEhAK",
+            "CGNvbW1hbmRzGAUgASgMIsACCghSZWplY3RlZBIWCg5maXJzdF9zZXF1ZW5j",
+            "ZRgBIAEoBBINCgVjb3VudBgCIAEoDRIwCgZyZWFzb24YAyABKA4yIC5ob3Rz",
+            "dHVmZi5jbGllbnQuUmVqZWN0ZWQuUmVhc29uEgwKBHRleHQYBCABKAkSFgoO",
+            "cmV0cnlfYWZ0ZXJfbXMYBSABKA0SDgoGaGVpZ2h0GAYgASgEEhAKCGNvbW1h",
+            "bmRzGAcgASgMEi4KBnJpZ2h0cxgIIAEoCzIeLmhvdHN0dWZmLmNsaWVudC5M",
+            "YWNraW5nUmlnaHRzImMKBlJlYXNvbhILCgdVTktOT1dOEAASDQoJVE9PX0xB",
+            "UkdFEAESDgoKT1ZFUkxPQURFRBACEg8KC1dJTkRPV19GVUxMEAMSDwoLQkFE",
+            "X1NFR01FTlQQBBILCgdFWFBJUkVEEAUiPQoNTGFja2luZ1JpZ2h0cxINCgVl",
+            "cG9jaBgBIAEoBBIOCgZkZW5pZWQYAiABKAgSDQoFZmluYWwYAyABKAgiagoM",
+            "UXVlcnlSZXF1ZXN0EgoKAmlkGAEgASgEEg0KBXF1ZXJ5GAIgASgMEhQKDGxl",
+            "YXN0X2hlaWdodBgDIAEoBBITCgtjaGVja3BvaW50cxgEIAEoDRIUCgxsYXRl",
+            "c3Rfbm9uY2UYBSABKAwilwEKCUtleVByb29mcxIpCgZwcm9vZnMYASADKAsy",
+            "GS5ob3RzdHVmZi5jbGllbnQuS2V5UHJvb2YSLQoEbGFjaxgCIAEoDjIfLmhv",
+            "dHN0dWZmLmNsaWVudC5LZXlQcm9vZnMuTGFjayIwCgRMYWNrEgsKB05PVEhJ",
+            "TkcQABIOCgpDSEVDS1BPSU5UEAESCwoHRU5UUklFUxACIr0BCghLZXlQcm9v",
+            "ZhINCgVlcG9jaBgBIAEoBBIOCgZoZWlnaHQYAiABKAQSDQoFYmxvY2sYAyAB",
+            "KAwSDQoFY291bnQYBCABKA0SLQoHZW50cmllcxgFIAMoCzIcLmhvdHN0dWZm",
+            "LmNsaWVudC5Qcm92ZW5FbnRyeRIRCglzaWduYXR1cmUYBiABKAwSMgoMc2ln",
+            "bmVkX3ZhbHVlGAcgASgLMhwuaG90c3R1ZmYuY2xpZW50LlNpZ25lZFZhbHVl",
+            "IisKC1NpZ25lZFZhbHVlEhIKBXZhbHVlGAEgASgMSACIAQFCCAoGX3ZhbHVl",
+            "ImgKC1Byb3ZlbkVudHJ5EhAKCHBvc2l0aW9uGAEgASgNEgsKA2tleRgCIAEo",
+            "DBISCgV2YWx1ZRgDIAEoDEgAiAEBEg4KBmRpZ2VzdBgEIAEoDBIMCgRwYXRo",
+            "GAUgAygMQggKBl92YWx1ZSLVAQoKUXVlcnlSZXBseRIKCgJpZBgBIAEoBBIO",
+            "CgZoZWlnaHQYAiABKAQSDgoGcmVzdWx0GAMgASgMEhEKCXNpZ25hdHVyZRgE",
+            "IAEoDBI0CgdvdXRjb21lGAUgASgOMiMuaG90c3R1ZmYuY2xpZW50LlF1ZXJ5",
+            "UmVwbHkuT3V0Y29tZRIVCg1sYXRlc3RfZGlnZXN0GAYgASgMIjsKB091dGNv",
+            "bWUSDAoIQU5TV0VSRUQQABIKCgZCRUhJTkQQARIKCgZGQUlMRUQQAhIKCgZE",
+            "RU5JRUQQAyI8CgxRdWVyeVJlcGxpZXMSLAoHcmVwbGllcxgBIAMoCzIbLmhv",
+            "dHN0dWZmLmNsaWVudC5RdWVyeVJlcGx5IjUKCVN1YnNjcmliZRIKCgJpZBgB",
+            "IAEoBBINCgV0b3BpYxgCIAEoDBINCgVhZnRlchgDIAEoBCI5CgRQdXNoEgoK",
+            "AmlkGAEgASgEEiUKBHBhZ2UYAiABKAsyFy5ob3RzdHVmZi5jbGllbnQuU2ln",
+            "bmVkInwKClB1c2hlZFBhZ2USDQoFZXBvY2gYASABKAQSDQoFdG9waWMYAiAB",
+            "KAwSDQoFYWZ0ZXIYAyABKAQSDgoGaGVpZ2h0GAQgASgEEgwKBHBhZ2UYBSAB",
+            "KAwSDwoHc2Vzc2lvbhgGIAEoDBISCgpoaXN0b3J5X2lkGAcgASgMImwKDVN0",
+            "YXR1c1JlcXVlc3QSCgoCaWQYASABKAQSFgoOaW5jbHVkZV9kaWdlc3QYAiAB",
+            "KAgSGAoQaW5jbHVkZV9ldmlkZW5jZRgDIAEoCBIdChVpbmNsdWRlX3BlbmRp",
+            "bmdfZXBvY2gYCiABKAgiigkKC1N0YXR1c1JlcGx5EgoKAmlkGAEgASgEEgwK",
+            "BHZpZXcYAiABKAQSDgoGbGVhZGVyGAMgASgNEhgKEGNvbW1pdHRlZF9oZWln",
+            "aHQYBCABKAQSFwoPZXhlY3V0ZWRfaGVpZ2h0GAUgASgEEhMKC2xvY2tlZF92",
+            "aWV3GAYgASgEEhQKDGhpZ2hfcWNfdmlldxgHIAEoBBIUCgxwZWVyc19wcm92",
+            "ZW4YCCABKA0SGAoQcGVuZGluZ19jb21tYW5kcxgJIAEoBBIQCgh0aW1lb3V0",
+            "cxgKIAEoBBIOCgZibG9ja3MYCyABKAQSGQoRY29tbWFuZHNfZXhlY3V0ZWQY",
+            "DCABKAQSEgoKZHVwbGljYXRlcxgNIAEoBBIUCgxzdGF0ZV9kaWdlc3QYDiAB",
+            "KAwSDwoHdmVyc2lvbhgPIAEoCRIRCgl1cHRpbWVfbXMYECABKAQSEwoLY3B1",
+            "X3NlY29uZHMYESABKAESEQoJcnNzX2J5dGVzGBIgASgEEhMKC29wc19tZW1i",
+            "ZXJzGBMgASgNEhkKEWNoZWNrcG9pbnRfaGVpZ2h0GBQgASgEEhUKDW9sZGVz",
+            "dF9oZWlnaHQYFSABKAQSFgoOYmxvY2tzX2ZldGNoZWQYFiABKAQSGQoRc25h",
+            "cHNob3RzX2ZldGNoZWQYFyABKAQSFgoOZXZpZGVuY2VfY291bnQYGCABKA0S",
+            "EAoIZXZpZGVuY2UYGSADKAwSEwoLZGl2ZXJnZWRfYXQYHiABKAQSGAoQY3B1",
+            "X3VzZXJfc2Vjb25kcxgoIAEoARIWCg5yc3NfcGVha19ieXRlcxgpIAEoBBIT",
+            "CgtnY19wYXVzZV91cxgqIAEoBBIQCghnY19jb3VudBgrIAEoBBIXCg9hbGxv",
+            "Y2F0ZWRfYnl0ZXMYLCABKAQSFwoPcGVlcl9ieXRlc19zZW50GC0gASgEEhsK",
+            "E3BlZXJfYnl0ZXNfcmVjZWl2ZWQYLiABKAQSGQoRY2xpZW50X2J5dGVzX3Nl",
+            "bnQYLyABKAQSHQoVY2xpZW50X2J5dGVzX3JlY2VpdmVkGDAgASgEEg8KB2Zs",
+            "dXNoZXMYMSABKAQSFQoNcnVsZXNfdmVyc2lvbhg3IAEoDRIVCg1wZW5kaW5n",
+            "X2Vwb2NoGDggASgJEhUKDWRyb3BwZWRfZHJhZnQYOSABKAwSGwoTbGF0ZXN0",
+            "X3R5cGVkX2Zvcm1hdBg6IAEoDRINCgVlcG9jaBg8IAEoBBIUCgxvbmx5X2Zv",
+            "bGxvd3MYPSABKAgSDQoFZmxvb3IYPiABKAQSGQoRaGlnaGVzdF9jZXJ0aWZp",
+            "ZWQYPyABKAwSEwoLcmVtZW1iZXJpbmcYQCABKAgSEAoIc3RvcHBpbmcYQSAB",
+            "KAgSEQoJY29uZGl0aW9uGEIgASgNEhcKD3Nsb3dfdmFsaWRhdG9ycxhDIAMo",
+            "DRIQCghjbG9ja19tcxhEIAEoBBIRCglodW5nX2tpbmQYRiABKA0SEQoJaHVu",
+            "Z19uYW1lGEcgASgJEhMKC2h1bmdfbWVtYmVyGEggASgJEhMKC2h1bmdfaGVp",
+            "Z2h0GEkgASgEIhsKCkVwb2NoQmVnYW4SDQoFZXBvY2gYASABKAQiIQoQSGFu",
+            "ZG92ZXJzUmVxdWVzdBINCgVzaW5jZRgBIAEoBCIcCglIYW5kb3ZlcnMSDwoH",
+            "ZW5jb2RlZBgBIAMoDCI+CgxQcm9wb3NlRXBvY2gSCgoCaWQYASABKAQSDgoG",
+            "Y2hhbmdlGAIgASgMEhIKCndpdGhkcmF3YWwYAyABKAwiPwoNRXBvY2hQcm9w",
+            "b3NlZBIKCgJpZBgBIAEoBBIPCgdwcm9ibGVtGAIgASgJEhEKCW9ic3RhY2xl",
+            "cxgDIAEoDSItCg5BZGRyZXNzTm90aWNlcxIKCgJpZBgBIAEoBBIPCgdlbmNv",
+            "ZGVkGAIgAygMIv0BCg1CYWNrdXBSZXF1ZXN0EjEKBGtpbmQYASABKA4yIy5o",
+            "b3RzdHVmZi5jbGllbnQuQmFja3VwUmVxdWVzdC5LaW5kEg8KB3N1YmplY3QY",
+            "AiABKAwSDgoGbnVtYmVyGAMgASgEEhAKCGFyZ3VtZW50GAQgASgMIoUBCgRL",
+            "aW5kEg0KCUNIQUxMRU5HRRAAEhAKDEFVVEhFTlRJQ0FURRABEg4KCkNIRUNL",
+            "UE9JTlQQAhIMCghNQU5JRkVTVBADEgkKBUNIVU5LEAQSCQoFUEFHRVMQBRIK",
+            "CgZCTE9DS1MQBhINCglDT01QTEVURUQQBxINCglDSEVDS1NVTVMQCCIvCgtC",
+            "YWNrdXBSZXBseRINCgVwYXJ0cxgBIAMoDBIRCglpc19kZW5pZWQYAiABKAhC",
+            "GqoCF0hvdFN0dWZmLkNsaWVudFByb3RvY29sYgZwcm90bzM="));
       descriptor = pbr::FileDescriptor.FromGeneratedCode(descriptorData,
           new pbr::FileDescriptor[] { },
           new pbr::GeneratedClrTypeInfo(null, null, new pbr::GeneratedClrTypeInfo[] {
@@ -141,7 +140,7 @@ namespace HotStuff.ClientProtocol {
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.KeyExchange), global::HotStuff.ClientProtocol.KeyExchange.Parser, new[]{ "ClientKey", "ReplicaKey" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.OpenSession), global::HotStuff.ClientProtocol.OpenSession.Parser, new[]{ "ClientId", "SessionKey", "Signature" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Signed), global::HotStuff.ClientProtocol.Signed.Parser, new[]{ "Type", "Message", "Signature", "Mac" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Welcome), global::HotStuff.ClientProtocol.Welcome.Parser, new[]{ "Replica", "N", "F", "MaxCommandBytes", "Window", "MaxBatchCommands", "MaxBatchBytes", "Version", "Height", "Nonce", "Epoch", "KnowsAddresses", "ServesLatest", "PushesChanges", "ExchangesKeys", "History", "IsRestored", "HistoryId", "TracesPerSecond", "SendsHeartbeats" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Welcome), global::HotStuff.ClientProtocol.Welcome.Parser, new[]{ "Replica", "N", "F", "MaxCommandBytes", "Window", "MaxBatchCommands", "MaxBatchBytes", "Version", "Height", "Nonce", "Epoch", "KnowsAddresses", "ServesLatest", "PushesChanges", "ExchangesKeys", "History", "HistoryId", "TracesPerSecond", "SendsHeartbeats" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Heartbeat), global::HotStuff.ClientProtocol.Heartbeat.Parser, null, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.HistoryMark), global::HotStuff.ClientProtocol.HistoryMark.Parser, new[]{ "Ended", "Digest" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Refused), global::HotStuff.ClientProtocol.Refused.Parser, new[]{ "Reason", "Text" }, null, new[]{ typeof(global::HotStuff.ClientProtocol.Refused.Types.Reason) }, null, null),
@@ -1600,7 +1599,6 @@ namespace HotStuff.ClientProtocol {
       pushesChanges_ = other.pushesChanges_;
       exchangesKeys_ = other.exchangesKeys_;
       history_ = other.history_.Clone();
-      isRestored_ = other.isRestored_;
       historyId_ = other.historyId_;
       tracesPerSecond_ = other.tracesPerSecond_;
       sendsHeartbeats_ = other.sendsHeartbeats_;
@@ -1831,21 +1829,6 @@ namespace HotStuff.ClientProtocol {
       get { return history_; }
     }
 
-    /// <summary>Field number for the "is_restored" field.</summary>
-    public const int IsRestoredFieldNumber = 17;
-    private bool isRestored_;
-    /// <summary>
-    /// its owner has restored the replica in this epoch, which must therefore end with a salvage
-    /// </summary>
-    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
-    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
-    public bool IsRestored {
-      get { return isRestored_; }
-      set {
-        isRestored_ = value;
-      }
-    }
-
     /// <summary>Field number for the "history_id" field.</summary>
     public const int HistoryIdFieldNumber = 18;
     private pb::ByteString historyId_ = pb::ByteString.Empty;
@@ -1922,7 +1905,6 @@ namespace HotStuff.ClientProtocol {
       if (PushesChanges != other.PushesChanges) return false;
       if (ExchangesKeys != other.ExchangesKeys) return false;
       if(!history_.Equals(other.history_)) return false;
-      if (IsRestored != other.IsRestored) return false;
       if (HistoryId != other.HistoryId) return false;
       if (TracesPerSecond != other.TracesPerSecond) return false;
       if (SendsHeartbeats != other.SendsHeartbeats) return false;
@@ -1949,7 +1931,6 @@ namespace HotStuff.ClientProtocol {
       if (PushesChanges != false) hash ^= PushesChanges.GetHashCode();
       if (ExchangesKeys != false) hash ^= ExchangesKeys.GetHashCode();
       hash ^= history_.GetHashCode();
-      if (IsRestored != false) hash ^= IsRestored.GetHashCode();
       if (HistoryId.Length != 0) hash ^= HistoryId.GetHashCode();
       if (TracesPerSecond != 0) hash ^= TracesPerSecond.GetHashCode();
       if (SendsHeartbeats != false) hash ^= SendsHeartbeats.GetHashCode();
@@ -2032,10 +2013,6 @@ namespace HotStuff.ClientProtocol {
         output.WriteBool(ExchangesKeys);
       }
       history_.WriteTo(output, _repeated_history_codec);
-      if (IsRestored != false) {
-        output.WriteRawTag(136, 1);
-        output.WriteBool(IsRestored);
-      }
       if (HistoryId.Length != 0) {
         output.WriteRawTag(146, 1);
         output.WriteBytes(HistoryId);
@@ -2119,10 +2096,6 @@ namespace HotStuff.ClientProtocol {
         output.WriteBool(ExchangesKeys);
       }
       history_.WriteTo(ref output, _repeated_history_codec);
-      if (IsRestored != false) {
-        output.WriteRawTag(136, 1);
-        output.WriteBool(IsRestored);
-      }
       if (HistoryId.Length != 0) {
         output.WriteRawTag(146, 1);
         output.WriteBytes(HistoryId);
@@ -2191,9 +2164,6 @@ namespace HotStuff.ClientProtocol {
         size += 1 + 1;
       }
       size += history_.CalculateSize(_repeated_history_codec);
-      if (IsRestored != false) {
-        size += 2 + 1;
-      }
       if (HistoryId.Length != 0) {
         size += 2 + pb::CodedOutputStream.ComputeBytesSize(HistoryId);
       }
@@ -2261,9 +2231,6 @@ namespace HotStuff.ClientProtocol {
         ExchangesKeys = other.ExchangesKeys;
       }
       history_.Add(other.history_);
-      if (other.IsRestored != false) {
-        IsRestored = other.IsRestored;
-      }
       if (other.HistoryId.Length != 0) {
         HistoryId = other.HistoryId;
       }
@@ -2354,10 +2321,6 @@ namespace HotStuff.ClientProtocol {
           }
           case 130: {
             history_.AddEntriesFrom(input, _repeated_history_codec);
-            break;
-          }
-          case 136: {
-            IsRestored = input.ReadBool();
             break;
           }
           case 146: {
@@ -2453,10 +2416,6 @@ namespace HotStuff.ClientProtocol {
           }
           case 130: {
             history_.AddEntriesFrom(ref input, _repeated_history_codec);
-            break;
-          }
-          case 136: {
-            IsRestored = input.ReadBool();
             break;
           }
           case 146: {
@@ -12676,4 +12635,4 @@ namespace HotStuff.ClientProtocol {
 }
 
 #endregion Designer generated code
-// 6149ac22a3b2ed3bd4b432f19102bc8036b254d514485f0665f08a8bcf6efe81 src/HotStuff.Client/ClientProtocol/proto/client.proto
+// d4a659fd639190088258b363c17d6f779c3dfb898cbd8e6cedffd1408c904477 src/HotStuff.Client/ClientProtocol/proto/client.proto

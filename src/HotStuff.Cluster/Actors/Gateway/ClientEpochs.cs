@@ -19,9 +19,6 @@ internal sealed class ClientEpochs(Func<EpochConfiguration> current, Func<EpochC
 
     public EpochConfiguration Current => current();
 
-    /// <inheritdoc cref="Membership.Restored"/>
-    public Epoch? Restored { get; init; }
-
     /// <summary>The largest limits of all epochs, because a client may not know the current epoch yet.</summary>
     public Func<ProtocolLimits> Largest { get; init; } = () => current().Limits;
 

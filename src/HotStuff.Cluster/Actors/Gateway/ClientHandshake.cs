@@ -98,7 +98,6 @@ internal sealed class ClientHandshake(ClientListenerOptions options, ClientOutbo
             Replica = (uint)options.Replica.Index,
             Epoch = (ulong)committee.Epoch.Number,
             HistoryId = WireValues.HistoryToWire(committee.HistoryId),
-            IsRestored = options.Epochs?.Restored == committee.Epoch,
             N = (uint)committee.Size,
             F = (uint)committee.MaxFaulty,
             MaxCommandBytes = (uint)options.CurrentLimits.MaxCommandBytes,

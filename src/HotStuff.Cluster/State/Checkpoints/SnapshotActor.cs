@@ -27,7 +27,6 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
     private CheckpointCertificate? _last;
     private readonly Dictionary<Height, int> _differing = [];
     private readonly SnapshotPieces _pieces;
-    private readonly Epoch? _lostEpoch;
     private IActorRef _executor = ActorRefs.Nobody;
 
     // Snapshots up to this height may be of a state that has turned out to be wrong.
@@ -36,8 +35,6 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
     private SnapshotActor(SnapshotSetup setup)
     {
         _setup = setup;
-        // Read it once, because consensus replaces the record before this actor learns of the next epoch.
-        _lostEpoch = RestoredStore.LostEpochOf(setup.Store.LoadRecord());
         _shares = new CheckpointShares(setup.Committee.Quorum);
         _pieces = new SnapshotPieces(setup.Store.Snapshots, epoch => setup.Membership.Now.LimitsIn(epoch), _log);
         _last = setup.Store.Snapshots.All.LastOrDefault(snapshot => snapshot.Certificate is not null)?.Certificate;
@@ -120,20 +117,11 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
         return true;
     }
 
-    /// <summary>
-    /// Whether this replica signs a checkpoint of that block. Only the validators of its epoch do, while that is the current one.
-    /// After a salvage or a restore of the whole chain, the replica may have signed another checkpoint at the same height.
-    /// </summary>
-    private bool MaySign(Block? block) =>
-        block?.Epoch == _setup.Committee.Epoch && _setup.Committee.Contains(_setup.Signer.Replica)
-        && block.Epoch != _lostEpoch && block.View < Salvage.FirstView;
+    /// <summary>Only the validators of a block's epoch sign its checkpoint, while that epoch is the current one.</summary>
+    private bool MaySign(Block? block) => block?.Epoch == _setup.Committee.Epoch && _setup.Committee.Contains(_setup.Signer.Replica);
 
-    /// <summary>
-    /// Whether signatures say anything about this replica's snapshot. Those of an ended epoch, or at the height of a salvage's block, may
-    /// be of another history, and must not discard the state.
-    /// </summary>
-    private bool Counts(Epoch epoch, Height height) =>
-        _setup.Membership.Now.History.EndOf(epoch) is null && !(_setup.Store.FindCommitted(height)?.View >= Salvage.FirstView);
+    /// <summary>Signatures of an ended epoch may be of another history, and must not discard the state.</summary>
+    private bool Counts(Epoch epoch) => _setup.Membership.Now.History.EndOf(epoch) is null;
 
     /// <summary>Null if the signer has already signed a conflicting snapshot.</summary>
     private CheckpointShare? Sign(SnapshotManifest manifest)
@@ -166,7 +154,7 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
                         new CheckpointNotice(link.Own, _setup.Signer.Replica, new Unverified<CheckpointCertificate>(certificate))),
                     ActorRefs.NoSender);
         }
-        else if ((_last is null || share.Statement.Height > _last.Height) && Counts(share.Statement.Epoch, share.Statement.Height))
+        else if ((_last is null || share.Statement.Height > _last.Height) && Counts(share.Statement.Epoch))
         {
             _shares.Add(share);
             Certify(share.Statement.Height);
@@ -176,7 +164,7 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
     /// <summary>Forms the certificate once the local snapshot and a quorum of shares exist.</summary>
     private void Certify(Height height)
     {
-        if (Find(height) is not { } own || !Counts(_setup.Committee.Epoch, height))
+        if (Find(height) is not { } own || !Counts(_setup.Committee.Epoch))
             return;
         if (_shares.QuorumAt(height) is not var (statement, shares))
         {
@@ -227,7 +215,7 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
     {
         if (certificate.Height <= _last?.Height || Find(certificate.Height) is not { } snapshot)
             return;
-        if (!Counts(certificate.Statement.Epoch, certificate.Height))
+        if (!Counts(certificate.Statement.Epoch))
             return;
         // The commit is durable before its certificate. So at a start, a certified snapshot above the last commit is a fetched one.
         _setup.Store.Flush();

@@ -21,9 +21,6 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     /// <summary>Whether the state is missing. Nothing can be executed then.</summary>
     public bool IsMissing { get; private set; }
 
-    private DoubtfulBlocks? Doubtful =>
-        RestoredStore.LostEpochOf(setup.Store.LoadRecord()) is { } lost ? new DoubtfulBlocks(lost, setup.Store.CommittedHeight) : null;
-
     /// <summary>Restores the state at start-up from its database or the newest snapshot, then replays the blocks up to a height.</summary>
     /// <exception cref="StoreException">The state is missing and there are no peers, or the replay differs.</exception>
     public void Start(Height committed)
@@ -51,10 +48,10 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     /// <summary>Restores a missing state from a fetched snapshot, and executes the blocks committed since.</summary>
     public void RestoreMissing(Block root, IActorRef sync)
     {
-        // Consensus has not seen this snapshot. A salvage may have begun during the fetch, or have committed another block at its height.
+        // Consensus has not seen this snapshot. It may be of a history that a salvage has given up.
         if (setup.Store.FindCommitted(root.Height) is { } own && own.Id != root.Id)
             sync.Tell(new SyncInput.SnapshotRejected(root.Id));
-        else if (Doubtful?.Include(root.Epoch, root.Height) != true)
+        else
             IsMissing = !(TryRestore(root) && TryReplay(setup.Store.CommittedHeight));
     }
 
@@ -66,7 +63,7 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     }
 
     /// <summary>Requests a snapshot from peers; the reply is <see cref="ReplicaEvent.CheckpointFetched"/>.</summary>
-    public void RequestSnapshot(IActorRef sync) => sync.Tell(new SyncActor.FetchState(_needed, Doubtful));
+    public void RequestSnapshot(IActorRef sync) => sync.Tell(new SyncActor.FetchState(_needed));
 
     private bool TryReplay(Height committed)
     {

@@ -11,6 +11,7 @@ internal static class StoredHistory
     /// <exception cref="AbandonedStateException">The store has committed a block that the history excludes.</exception>
     public static void Reconcile(IReplicaStore store, EpochChain epochs)
     {
+        LiveSalvage.RequireNone(store);
         var history = epochs.History;
         if (store.FindCommitted(store.CommittedHeight) is { } last && history.Excludes(last.Epoch, last.Height, last.Id))
             throw new AbandonedStateException(last.Height, last.Epoch);
@@ -35,7 +36,6 @@ internal static class StoredHistory
         if (height <= store.CommittedHeight)
             return store.FindCommitted(height) is { } committed ? committed.Id == block : !history.Excludes(epoch, height, block);
         // The evidence for an ended epoch is not stored, so such a snapshot is fetched again.
-        return epoch != RestoredStore.LostEpochOf(store.LoadRecord())
-            && CheckpointClaim.Of(history, new(checkpoint)) is { } claim && CheckpointClaim.Confirmed.Of(claim) is not null;
+        return CheckpointClaim.Of(history, new(checkpoint)) is { } claim && CheckpointClaim.Confirmed.Of(claim) is not null;
     }
 }

@@ -59,7 +59,7 @@ internal sealed class SyncActor : UntypedActor, IWithTimers
                 break;
             case FetchState fetch:
                 _executor = Sender;
-                Handle(new SyncInput.FetchState(fetch.AtLeast, fetch.Doubtful));
+                Handle(new SyncInput.FetchState(fetch.AtLeast));
                 break;
             case SyncInput.SnapshotRejected rejected:
                 Handle(rejected);
@@ -151,7 +151,7 @@ internal sealed class SyncActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Asks for a snapshot; answered with <see cref="ReplicaEvent.CheckpointFetched"/>, unless another fetch is running.</summary>
-    internal sealed record FetchState(Height AtLeast = default, DoubtfulBlocks? Doubtful = null);
+    internal sealed record FetchState(Height AtLeast = default);
 
     /// <summary>The protocol has processed a chunk of blocks.</summary>
     public sealed class ChunkTaken

@@ -5,24 +5,16 @@ using HotStuff.Offline;
 
 namespace HotStuff.CommandLine;
 
-/// <summary>The options with which <c>restore</c> and <c>epoch salvage</c> arrive at the same block.</summary>
+/// <summary>The options with which <c>restore</c>, <c>drill</c> and <c>epoch salvage</c> read copies.</summary>
 internal sealed class CopyOptions
 {
-    // A time without a zone would mean different blocks to owners in different places. Reports print the last format.
-    private static readonly string[] TimeFormats =
-        ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz", "yyyy-MM-dd HH:mm:ss.FFFFFFF 'UTC'"];
-
-    private readonly Option<long?> _toHeight = NewOption.OptionalHeight("--to-height", "Gives up all blocks above this height");
-    private readonly Option<string?> _toTime = NewOption.OptionalText(
-        "--to-time", "Gives up all blocks after this time, such as 2026-03-02T14:05:00Z", "TIME");
-
     private readonly Option<string?> _trust = NewOption.OptionalText(
         "--trust", "A copy that you kept yourself, whose state may be used although only retired keys certify it", "SOURCE");
 
     private readonly Option<string[]> _from = NewOption.RepeatableText("--from", "Also reads this running observer; can be repeated", "I");
     private readonly BackupKeyOptions _key = new();
 
-    private Option[] Own => [_toHeight, _toTime, _trust, _from];
+    private Option[] Own => [_trust, _from];
 
     public void AddTo(Command command)
     {
@@ -30,16 +22,13 @@ internal sealed class CopyOptions
         _key.AddTo(command);
     }
 
-    public bool IsGiven(ParseResult arguments) => Array.Exists(Own, arguments.IsGiven);
-
-    public bool EndsEarlier(ParseResult arguments) => arguments.IsGiven(_toHeight) || arguments.IsGiven(_toTime);
-
     /// <summary>The arguments with which <c>epoch salvage</c> reads the same copies.</summary>
     public IEnumerable<string> RepeatForSalvage(ParseResult arguments, string[] sources) =>
         sources.SelectMany(source => (string[])["--backup", source]).Concat(Own.Concat(_key.All).Where(arguments.IsGiven)
             .SelectMany(option => arguments.GetResult(option)!.Tokens.SelectMany(value => (string[])[option.Name, value.Value])));
 
-    public async Task<RestorePlan> PlanAsync(ParseResult arguments, string[] sources, OpenCopies copies, ClusterDirectory? local)
+    public async Task<RestorePlan> PlanAsync(
+        ParseResult arguments, string[] sources, RestoreOptions choices, OpenCopies copies, ClusterDirectory? local)
     {
         var nodes = (arguments.GetValue(_from) ?? []).Select(ParseNode).Distinct().ToList();
         var trusted = arguments.GetValue(_trust);
@@ -48,12 +37,7 @@ internal sealed class CopyOptions
         // The parser takes a mistyped option for one more source.
         if (Array.Find(sources, source => source.StartsWith("--", StringComparison.Ordinal)) is { } unknown)
             throw ProblemException.Usage($"{unknown} is not an option of this command");
-        var choices = new RestoreOptions
-        {
-            ToHeight = arguments.GetValue(_toHeight) is { } height ? new Height(height) : null,
-            ToTime = arguments.GetValue(_toTime) is { } time ? ParseTime(time) : null,
-            Trusted = trusted is null ? null : await copies.AddAsync(trusted),
-        };
+        choices = choices with { Trusted = trusted is null ? null : await copies.AddAsync(trusted) };
         foreach (var source in sources.Except(trusted is null ? [] : [trusted], StringComparer.Ordinal))
             await copies.AddAsync(source);
         if (nodes.Count > 0)
@@ -65,9 +49,4 @@ internal sealed class CopyOptions
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var index) && index <= EpochRules.MaxReplica
             ? new ReplicaId(index)
             : throw ProblemException.Usage($"--from is '{text}'; allowed: a whole number from 0 to {EpochRules.MaxReplica}");
-
-    private static DateTimeOffset ParseTime(string text) =>
-        DateTimeOffset.TryParseExact(text, TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
-            ? time
-            : throw ProblemException.Usage($"--to-time is '{text}'; allowed: a time with its zone, such as 2026-03-02T14:05:00Z");
 }

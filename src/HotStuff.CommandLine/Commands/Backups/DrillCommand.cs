@@ -1,5 +1,6 @@
 using System.CommandLine;
 using HotStuff.Client;
+using HotStuff.Crypto;
 using HotStuff.Offline;
 using HotStuff.Storage;
 
@@ -20,14 +21,18 @@ internal sealed class DrillCommand : FileCommand
 
     private readonly Option<string?> _settings = ServiceProgram.SettingsOption();
     private readonly Option<bool> _ignoreChecksums = ServiceProgram.IgnoreChecksumsOption();
+    private readonly Option<string[]> _keys = NewOption.RepeatableText(
+        "--check-key", "Also checks that this replica key file could approve the restore; can be repeated", "FILE");
+
+    private readonly LastBlockOptions _last = new();
     private readonly CopyOptions _copies = new();
     private readonly CurrentReplicas _current = new();
 
     public DrillCommand()
-        : base("drill", "Tests the restore of a lost chain without any keys, and says up to which block it would succeed.")
+        : base("drill", "Tests the restore of a lost chain without approving it, and says up to which block it would succeed.")
     {
         Add(_sources);
-        Add(_program, _settings, _machine, _ignoreChecksums);
+        Add([_program, _settings, _machine, _ignoreChecksums, _keys, .. _last.All]);
         _copies.AddTo(this);
         _current.AddTo(this);
     }
@@ -35,7 +40,7 @@ internal sealed class DrillCommand : FileCommand
     public override IReadOnlyList<string> Examples =>
     [
         "hotstuff drill monday.backup --genesis genesis.json",
-        "hotstuff drill monday.backup ./archive --genesis genesis.json --program Shop.dll",
+        "hotstuff drill monday.backup ./archive --genesis genesis.json --program Shop.dll --check-key replica-0.key",
     ];
 
     protected override async Task<int> RunAsync(ParseResult arguments, CommandFiles files, CancellationToken cancellationToken)
@@ -45,14 +50,17 @@ internal sealed class DrillCommand : FileCommand
             throw ProblemException.Usage("--program cannot be combined with --machine");
         var options = _current.Read(arguments);
         using var copies = new OpenCopies(options, files, cancellationToken);
-        var plan = await _copies.PlanAsync(arguments, arguments.GetValue(_sources) ?? [], copies, _current.LocalCluster(arguments));
+        var plan = await _copies.PlanAsync(
+            arguments, arguments.GetValue(_sources) ?? [], _last.Read(arguments), copies, _current.LocalCluster(arguments));
         var machine = program is not null ? null : BuiltInMachines.Choose(arguments.GetValue(_machine), plan.Epochs.Latest)
             ?? throw ProblemException.Usage("name the chain's state machine with either --program FILE or --machine NAME");
         copies.Report([.. new RestoreReport(plan).Findings(), .. plan.Carried.Describe()]);
         var status = await HotStuffClient.AskStatusAsync(
             options with { KnownEpoch = plan.Epochs.Latest }, includeDigest: false, CurrentReplicas.AnswerBound, false, cancellationToken);
-        if (DrillPlan.WhyNoSalvage(plan, options.Genesis, status, TimeProvider.System.GetUtcNow()) is { } whyNot)
+        if (DrillPlan.WhyNoSalvage(plan, options.Genesis, status) is { } whyNot)
             throw new ProblemException($"a restore would fail: {whyNot}");
+        foreach (var key in arguments.GetValue(_keys) ?? [])
+            files.Report(CheckKey(key, plan.History.Epochs.Latest));
 
         var history = arguments.GetValue(_ignoreChecksums) ? plan.History.WithoutChecksums() : plan.History;
         using var scratch = ScratchDirectory.Create();
@@ -67,6 +75,14 @@ internal sealed class DrillCommand : FileCommand
         files.Report(program is null ? drill.Run(BuiltInMachines.Create(machine)) : await program.RunAsync(drill, cancellationToken));
         copies.Report(Verdict(plan.History, status));
         return ExitCode.Ok;
+    }
+
+    private static string CheckKey(string file, EpochConfiguration kept)
+    {
+        using var signer = ReplicaKeyFile.Read(file, kept, Pkcs11Hsm.Shared).CreateSigner();
+        return DrillPlan.WhyNoApproval(kept, signer) is { } problem
+            ? throw new ProblemException($"{file} could not approve the restore: {problem}")
+            : $"{file} could approve the restore for {signer.Replica}.";
     }
 
     private static IEnumerable<string> Verdict(ProvenHistory history, ChainStatus status)

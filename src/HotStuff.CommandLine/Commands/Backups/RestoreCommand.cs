@@ -1,6 +1,7 @@
 using System.CommandLine;
 using HotStuff.Client;
 using HotStuff.Cluster;
+using HotStuff.Crypto;
 using HotStuff.Offline;
 using HotStuff.Storage;
 
@@ -21,16 +22,20 @@ internal sealed class RestoreCommand : FileCommand
     private readonly Option<bool> _dryRun = NewOption.Flag("--dry-run", "Only reports what each copy proves, and what is kept and lost");
     private readonly Option<string[]> _own = OpenCopies.OwnOption();
     private readonly Option<bool> _ignoreChecksums = ServiceProgram.IgnoreChecksumsOption();
+    private readonly LastBlockOptions _last = new();
     private readonly CopyOptions _copies = new();
     private readonly CurrentReplicas _current = new();
     private readonly Option<bool> _lostChain = NewOption.Flag(
-        "--lost-chain", "All replicas have lost their data: prepares to restart the chain from the copies, which the owners must approve");
+        "--lost-chain", "The chain cannot go on: prepares to restart it from the copies, and prints the id that the salvage must name");
+
+    private readonly Option<string?> _salvage = NewOption.FileOrPipe(
+        "--salvage", "Completes a restore with --lost-chain, from the file that the members have approved; - for a pipe");
 
     public RestoreCommand()
         : base("restore", "Fills a replica's empty data directory from surviving copies, to join a running chain or to restart a lost one.")
     {
         Add(_sources);
-        Add(_data, _machine, _lostChain, _dryRun, _save, _own, _ignoreChecksums);
+        Add([_data, _machine, _lostChain, _salvage, _dryRun, _save, _own, _ignoreChecksums, .. _last.All]);
         _copies.AddTo(this);
         _current.AddTo(this);
     }
@@ -40,15 +45,18 @@ internal sealed class RestoreCommand : FileCommand
         "hotstuff restore monday.backup --genesis genesis.json --data ./data",
         "hotstuff restore monday.backup ./archive ./old-data --genesis genesis.json --dry-run",
         "hotstuff restore monday.backup ./archive --genesis genesis.json --data ./data --lost-chain",
+        "hotstuff restore --salvage epoch-1.json --genesis genesis.json --data ./data",
     ];
 
     protected override async Task<int> RunAsync(ParseResult arguments, CommandFiles files, CancellationToken cancellationToken)
     {
         var (data, isLost, isDry) = (arguments.GetValue(_data), arguments.GetValue(_lostChain), arguments.GetValue(_dryRun));
+        if (arguments.GetValue(_salvage) is { } approved)
+            return await CompleteAsync(arguments, approved, files);
         if (data is null && !isDry && !arguments.IsGiven(_save))
             throw ProblemException.Usage("--data is missing; allowed: the replica's data directory, or else --dry-run or --save");
         var isSeed = data is not null && !isLost;
-        if (isSeed && _copies.EndsEarlier(arguments))
+        if (isSeed && Array.Exists(_last.All, arguments.IsGiven))
             throw ProblemException.Usage("--to-height and --to-time need --lost-chain, because a seeded replica fetches all later blocks");
         var remembering = _current.Read(arguments);
         var options = isSeed ? remembering : remembering.WithoutMemory();
@@ -63,7 +71,8 @@ internal sealed class RestoreCommand : FileCommand
             copies.AddOwn(arguments.GetValue(_own) ?? []);
         }
 
-        var plan = await _copies.PlanAsync(arguments, arguments.GetValue(_sources) ?? [], copies, _current.LocalCluster(arguments));
+        var sources = arguments.GetValue(_sources) ?? [];
+        var plan = await _copies.PlanAsync(arguments, sources, _last.Read(arguments), copies, _current.LocalCluster(arguments));
         if (arguments.GetValue(_machine) is { } given)
             EpochRules.RequireMachine(plan.Epochs.Latest.Limits, given);
         var remarks = isSeed ? await CheckSeedAsync(options, plan, cancellationToken)
@@ -86,17 +95,29 @@ internal sealed class RestoreCommand : FileCommand
             new MachineFile(target.Path).Record(machine);
         // A seeded replica compares its results with the running ones, so it need not trust the checksums in somebody's copy.
         history = isSeed ? history.WithoutChecksums() : history;
-        new Restoration(history) { ChainLostAt = isLost ? TimeProvider.System.GetUtcNow() : null, Progress = files.Progress }
-            .Into(target, options.Genesis);
+        RestoreId? id = isLost ? RestoreId.Of(history.Epochs, history.Last, (long)HostRuntime.Default.RandomNumber()) : null;
+        new Restoration(history) { Id = id, Progress = files.Progress }.Into(target, options.Genesis);
         if (isLost)
             RememberedEpochs.KeepOnly(remembering.Genesis, plan.History.Epochs);
         files.Report($"{data}: {BackupText.Describe(plan.History)}");
-        // Only the copies show the changes of keys that the salvage must repeat.
-        var sources = plan.Carried.IsEmpty ? [] : _copies.RepeatForSalvage(arguments, arguments.GetValue(_sources) ?? []);
+        string[] draft = ["hotstuff", "epoch", "salvage", .. _current.Repeat(arguments), .. _copies.RepeatForSalvage(arguments, sources)];
         files.Report(isLost
-            ? "The replica will not vote until the owners approve. Restore and start all replicas, and then run:\n  "
-                + Shell.Line(["hotstuff", "epoch", "salvage", .. _current.Repeat(arguments), .. sources])
+            ? $"The id of this restore is {id}\nSend it to the member who drafts the salvage, with one --restored for each restore:\n  "
+                + Shell.Line([.. draft, "--restored", $"{id}"])
             : "Start the replica. It fetches the later blocks from the others.");
+        return ExitCode.Ok;
+    }
+
+    private async Task<int> CompleteAsync(ParseResult arguments, string file, CommandFiles files)
+    {
+        Option[] others = [_lostChain, _dryRun, _save, .. _last.All];
+        if (arguments.GetValue(_data) is not { } data || arguments.GetValue(_sources) is [_, ..] || Array.Exists(others, arguments.IsGiven))
+            throw ProblemException.Usage("--salvage needs the --data of a restore with --lost-chain, and no copies or other modes");
+        var genesis = _current.Read(arguments).Genesis;
+        var salvage = VerifiedSalvage.Of(file, genesis, await files.EpochAsync(file));
+        SalvageStart.In(data, genesis, salvage);
+        files.Report($"{data}: epoch {salvage.Next.Configuration.Epoch.Number} begins after height {salvage.Closing.Height.Number - 1}. "
+            + "Start the replica.");
         return ExitCode.Ok;
     }
 

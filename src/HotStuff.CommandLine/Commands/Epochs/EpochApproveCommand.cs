@@ -1,6 +1,7 @@
 using System.CommandLine;
 using HotStuff.Client;
 using HotStuff.Crypto;
+using HotStuff.Offline;
 
 namespace HotStuff.CommandLine;
 
@@ -26,6 +27,7 @@ internal sealed class EpochApproveCommand : FileCommand
     private readonly Option<string?> _vouchFor = NewOption.OptionalText(
         "--vouch-for", "The owners that cannot sign their new keys, and with which you have confirmed the digest", "NAME,NAME");
 
+    private readonly RestoredOption _restored = new("For a salvage: the id that your own hotstuff restore --lost-chain has printed");
     private readonly Option<string[]> _own = OpenCopies.OwnOption();
     private readonly Option<bool> _yes = Confirmation.YesOption();
     private readonly CurrentReplicas _current = new("Your own copy of the genesis file; by default genesis.json beside the key file");
@@ -34,7 +36,7 @@ internal sealed class EpochApproveCommand : FileCommand
         : base("approve", "Lists everything that the next epoch changes, asks for confirmation, and signs it with replica keys.")
     {
         Add(_file);
-        Add(_keys, _merge, _digest, _vouchFor, _own, _yes);
+        Add(_keys, _merge, _digest, _vouchFor, _restored.Option, _own, _yes);
         _current.AddTo(this);
     }
 
@@ -64,19 +66,7 @@ internal sealed class EpochApproveCommand : FileCommand
         var vouchedFor = HostNames.Split(arguments.GetValue(_vouchFor) ?? "");
         if (OwnerRules.WhyNotApprove(current?.Terms, next.Configuration.Terms, founders, vouchedFor) is { } unproven)
             throw new ProblemException($"{file}: {unproven}");
-        var replicas = chain is null ? null : new EpochReplicas(chain, CurrentReplicas.AnswerBound);
-        if (await SalvageChoice.WhyNotApproveAsync(next, TimeProvider.System.GetUtcNow(), replicas, cancellationToken) is { } far)
-            throw new ProblemException($"{file}: {far}");
-        if (chain is not null && next.Configuration.Salvage is not null)
-        {
-            await SalvageLosses.ReportAsync(
-                chain, next, arguments.GetValue(_own) ?? [], keys.ConvertAll(key => key.Own.Replica), files, cancellationToken);
-        }
-        else if (arguments.IsGiven(_own))
-        {
-            throw ProblemException.Usage("--own is only for a salvage, and needs the genesis file");
-        }
-
+        var salvage = CheckSalvage(arguments, chain, file, next, files, cancellationToken);
         if (!arguments.GetValue(_yes) && arguments.GetValue(_digest) is null)
         {
             if (!Confirmation.IsPossible)
@@ -90,15 +80,41 @@ internal sealed class EpochApproveCommand : FileCommand
         {
             Renew(key, own, next, file);
             using var signer = own.CreateSigner();
-            next = next.Approve(signer);
+            salvage = salvage?.Approve(signer);
+            next = salvage?.Next ?? next.Approve(signer);
         }
 
         next.Save(file);
         Console.Out.WriteLine(EpochReview.ApprovedBy(next, current, founders, keys.Select(key => key.Own.Replica)));
         var names = EpochReview.NamesIn(next.Configuration.Terms, founders);
-        if ((current is null ? next.MissingOfItsOwn : next.ProblemWith(current, names)) is { } missing)
+        if (((current is null ? next.MissingOfItsOwn : next.ProblemWith(current, names)) ?? salvage?.Missing) is { } missing)
             Console.Out.WriteLine(missing);
+        else if (salvage is not null)
+            Console.Out.WriteLine("No approval is missing: each member gives this file to hotstuff restore --salvage and starts.");
         return ExitCode.Ok;
+    }
+
+    /// <summary>Holds a salvage against the member's own restore, and warns of what else it has. Null for any other change.</summary>
+    private VerifiedSalvage? CheckSalvage(
+        ParseResult arguments, ClientOptions? chain, string file, NextEpoch next, CommandFiles files, CancellationToken cancellation)
+    {
+        var restores = _restored.Read(arguments);
+        if (next.Configuration.Salvage is null)
+        {
+            return restores.Count > 0 || arguments.IsGiven(_own)
+                ? throw ProblemException.Usage("--restored and --own are only for a salvage")
+                : null;
+        }
+
+        if (chain is null || restores.Count == 0)
+            throw ProblemException.Usage("a salvage needs --genesis, and --restored with the id that your own restore has printed");
+        var salvage = VerifiedSalvage.Of(file, chain.Genesis, next);
+        if (restores.Select(salvage.WhyNotFor).FirstOrDefault(why => why is not null) is { } other)
+            throw new ProblemException($"{file} was not signed, because {other}");
+        using var copies = new OpenCopies(chain, files, cancellation) { Own = OwnKnowledge.RememberedWith(chain.Genesis) };
+        copies.AddOwn(arguments.GetValue(_own) ?? []);
+        copies.Report(copies.Own.Losses(chain.Genesis, salvage.Kept, salvage.Decision.From, files.Progress, next.Configuration));
+        return salvage;
     }
 
     /// <summary>Prints the changes, or all terms if the current epoch is unknown. Returns that epoch.</summary>

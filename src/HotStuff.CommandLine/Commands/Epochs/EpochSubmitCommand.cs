@@ -64,8 +64,6 @@ internal sealed class EpochSubmitCommand : HostCommand
         Console.Out.WriteLine(proposed.Stage == EpochStage.AlreadyBegun
             ? $"epoch {epoch.Epoch.Number} has begun already"
             : $"epoch {epoch.Epoch.Number} has begun with {EpochReview.NodesOf(epoch.Terms)}");
-        if (epoch.Salvage is not null && (waited ?? proposed).Status.Epochs?.UpTo(epoch.Epoch).End is { Statement: var end })
-            Console.Out.WriteLine($"the old history ends with block {end.Closing} at height {end.Height.Number}");
         return ExitCode.Ok;
     }
 }

@@ -15,11 +15,13 @@ internal sealed record PreviousEpoch(EpochConfiguration? Configuration, string W
     /// <summary>The owners that the reviewer's genesis file names.</summary>
     public IReadOnlyList<UnverifiedMember> Founders { get; private init; } = [];
 
-    /// <summary>Contacts the replicas only if the genesis file does not describe the epoch.</summary>
+    /// <summary>Contacts the replicas only if neither the genesis file nor the file of a salvage proves the epoch.</summary>
     /// <exception cref="ProblemException">The draft cannot follow the epoch.</exception>
     public static async Task<PreviousEpoch> FindAsync(
         ClientOptions options, string file, NextEpoch next, CancellationToken cancellationToken)
     {
+        if (next.Configuration.Salvage is not null)
+            return new PreviousEpoch(VerifiedSalvage.Of(file, options.Genesis, next).Kept.Latest) { Founders = options.Genesis.Founders };
         var wanted = new Epoch(next.Configuration.Epoch.Number - 1);
         var previous = EpochConfiguration.Of(options.Genesis);
         if (wanted > Epoch.Genesis && previous.ChainId == next.Configuration.ChainId)

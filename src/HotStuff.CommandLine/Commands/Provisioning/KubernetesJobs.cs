@@ -1,4 +1,5 @@
 using HotStuff.Client;
+using HotStuff.Cluster;
 
 namespace HotStuff.CommandLine;
 
@@ -16,14 +17,15 @@ internal sealed class KubernetesJobs(ReplicaMachine machine, string name)
         set -eu
         # /tmp is in memory, and may be too small for a backup that comes through a pipe.
         TMPDIR=/data hotstuff {machine.RestoreArguments("/etc/hotstuff", "/data/replica")}
-        if [ -e /data/replica/CURRENT ]; then touch {Restored}; fi
+        if [ -e /data/replica/CURRENT ] && ! [ -e /data/replica/{RestoredStore.IdFile} ]; then touch {Restored}; fi
 
         """;
 
     public string RestorePatch() =>
         $"""
         # Keeps {machine.Validator.Replica} from starting until it is restored:
-        #   kubectl exec -i {name}-0 -c restore -- sh {RestoreScript} - --lost-chain < FILE
+        #   kubectl exec -i {name}-0 -c restore -- sh {RestoreScript} - --lost-chain < BACKUP
+        #   kubectl exec -i {name}-0 -c restore -- sh {RestoreScript} --salvage - < APPROVED
         apiVersion: apps/v1
         kind: StatefulSet
         metadata:

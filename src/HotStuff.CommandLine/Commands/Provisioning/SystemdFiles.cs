@@ -1,3 +1,4 @@
+using HotStuff.Cluster;
 using HotStuff.Hosting;
 
 namespace HotStuff.CommandLine;
@@ -197,7 +198,10 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         if [ $# -gt 0 ]; then
           touch restoring{string.Concat(OwnCopies)}
           (cd "$caller" && runuser -u {NodeUser} -- {Program} {machine.RestoreArguments($"{Home}/node", $"{Home}/node/data")})
-          case " $* " in *" --lost-chain "*) echo "Draft that salvage in your own folder, with your genesis file and copies." ;; esac
+        fi
+        if [ -e node/data/{RestoredStore.IdFile} ]; then
+          echo "Nothing is started yet. Draft and approve the salvage of the restore $(cat node/data/{RestoredStore.IdFile})"
+          echo "in your own folder, with your genesis file and copies. Then run: sh {Home}/install --salvage - < FILE"; exit 0
         fi
         # Replicas that start without their data would begin a new history, and acknowledge commands in it.
         if [ -e restoring ] && ! [ -e node/data/CURRENT ]; then

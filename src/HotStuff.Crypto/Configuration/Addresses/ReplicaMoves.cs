@@ -58,6 +58,9 @@ internal sealed class ReplicaMoves
 
     public ReplicaMoves Only(IEnumerable<ReplicaId> replicas) => new(_targets.RemoveRange(Replicas.Except(replicas)));
 
+    /// <summary>The moves that change the address of one of these nodes.</summary>
+    public ReplicaMoves NotListedIn(EpochTerms terms) => Only(terms.Nodes.Where(node => Apply(node) != node).Select(node => node.Replica));
+
     /// <summary>Writes the addresses into a draft that has no approvals yet.</summary>
     /// <exception cref="ConfigurationProblemException">The draft lacks a named node, or becomes invalid.</exception>
     public NextEpoch ListIn(NextEpoch draft, EpochConfiguration current)

@@ -33,13 +33,19 @@ internal static class EpochFile
     public static byte[] Encode(NextEpoch next, bool indented)
     {
         var json = GenesisFile.Encode(next.Configuration.Terms);
-        json["approvals"] = new JsonArray([.. next.Approvals.Select(approval => (JsonNode)new JsonObject
-        {
-            ["replica"] = approval.Signer.Index,
-            ["signature"] = Convert.ToHexStringLower(approval.Signature.Bytes.Span),
-        })]);
-        return indented ? GenesisFile.ToBytes(json) : JsonSerializer.SerializeToUtf8Bytes(json);
+        json["approvals"] = EncodeShares(next.Approvals);
+        if (!indented)
+            return JsonSerializer.SerializeToUtf8Bytes(json);
+        if (next.End is { } end)
+            json["end"] = end.Encode();
+        return GenesisFile.ToBytes(json);
     }
+
+    public static JsonArray EncodeShares(IEnumerable<SignatureShare> shares) => new([.. shares.Select(share => (JsonNode)new JsonObject
+    {
+        ["replica"] = share.Signer.Index,
+        ["signature"] = Convert.ToHexStringLower(share.Signature.Bytes.Span),
+    })]);
 
     public static NextEpoch Decode(string file, ReadOnlyMemory<byte> content, Func<EpochTerms, EpochConfiguration>? validate = null)
     {
@@ -48,9 +54,10 @@ internal static class EpochFile
         if (terms.Validators.All(validator => validator.ShareKey.Length == 0))
             throw new ConfigurationProblemException(
                 $"{file}: the share keys have not been generated yet; run hotstuff keygen --distributed --epoch {Path.GetFileName(file)}");
+        var end = terms.Salvage is not null && fields.OptionalObject("end") is { } given ? UnverifiedEnd.Decode(given) : null;
         var approvals = DecodeApprovals(fields);
         var configuration = validate is null ? EpochConfiguration.Create(file, terms) : validate(terms);
-        return new NextEpoch(configuration, [.. approvals.OrderBy(approval => approval.Signer)]);
+        return new NextEpoch(configuration, [.. approvals.OrderBy(approval => approval.Signer)]) { End = end };
     }
 
     /// <summary>Decodes the terms without validating them.</summary>

@@ -20,8 +20,10 @@ internal static class EpochRules
     // A signature and a restore.
     private const int SalvageBytesPerValidator = Ed25519PublicKeys.SignatureSize + sizeof(long);
 
-    /// <summary>The end of the year 9999, which leaves nine tenths of all views for ending the epoch.</summary>
-    public static View LastSalvageView => Salvage.ViewAt(DateTimeOffset.MaxValue);
+    /// <summary>Why no running replica handles a salvage.</summary>
+    public const string SalvageIsOffline =
+        "it is a salvage, which no running replica takes: approve it with hotstuff epoch approve --restored, and give the approved file "
+        + "to hotstuff restore --salvage";
 
     /// <summary>Explains why a transition is invalid; null if valid.</summary>
     public static string? WhyNot(EpochConfiguration current, EpochConfiguration next)
@@ -40,6 +42,8 @@ internal static class EpochRules
             return $"the chain's state machine is '{machine}', and its name cannot change";
         if (next.Limits.Authorities is null != current.Limits.Authorities is null)
             return "whether clients need a grant cannot be changed, only the list of authorities";
+        if (next.Salvage is { } salvage && salvage != Salvage.Of(salvage.From, salvage.Restores))
+            return "its salvage is not one that hotstuff epoch salvage writes: draft it again";
         if ((WhyFinal(current, next) ?? WhyOtherHistory(current.Limits, next.Limits, next.Salvage)) is { } problem)
             return problem;
         if (next.StateMachineVersion < current.StateMachineVersion)
@@ -93,16 +97,11 @@ internal static class EpochRules
     public static bool TakesRoomOfSalvage(EpochTerms current, EpochTerms next) =>
         NoRoomLater(current, next, 3L * (SalvageBytes + (next.Validators.Length * SalvageBytesPerValidator))) is not null;
 
-    /// <summary>Whether every salvage must name its history. Stored salvages of older chains may name none.</summary>
-    public static bool NamesHistories(ProtocolLimits current) => current.TypedFormat >= 4 || current.HistoryId != default;
-
     private static string? WhyOtherHistory(ProtocolLimits current, ProtocolLimits next, Salvage? salvage)
     {
-        var isNamed = salvage is not null && (next.HistoryId != default || NamesHistories(current));
-        if (next.HistoryId != (isNamed ? salvage!.HistoryAfter(current.HistoryId) : current.HistoryId))
+        if (next.HistoryId != (salvage?.HistoryAfter(current.HistoryId) ?? current.HistoryId))
             return "it belongs to another history of this chain, such as one that a restore gave up: draft it again";
-        var step = next.History - current.History;
-        if (step == 0 ? isNamed && current.SignedCommands : step != 1 || salvage is null)
+        if (next.History != current.History + (salvage is not null && current.SignedCommands ? 1 : 0))
             return $"history is {next.History} after {current.History}; only a salvage changes it, by adding 1";
         return !next.Revoked.All.IsEmpty && (salvage is null || next.Authorities is null)
             ? "only the salvage of a chain with authorities can revoke keys"
@@ -112,10 +111,6 @@ internal static class EpochRules
     /// <summary>Explains why a change would make later ones impossible; null if it would not.</summary>
     private static string? WhyFinal(EpochConfiguration current, EpochConfiguration next)
     {
-        if (next.Salvage is { View: var view } && view > LastSalvageView)
-            return $"its salvage resumes in view {PlainTerms.AsTime(view)}, which leaves too few views: draft it again";
-        if (next.Salvage?.Restores.All.Length > (next.Salvage?.IsExact == true ? current.Committee.Size : current.Committee.MaxFaulty))
-            return "its salvage names more restores than it can be for: draft it again";
         if (next.NextReplica - current.NextReplica is > MaxNewNumbers and var used)
             return $"it uses up {used} replica numbers, and {MaxNewNumbers} are allowed; the next free one is {current.NextReplica}";
         return NoRoomLater(current.Terms, next.Terms, extraBytes: 0) is { } tooSmall
@@ -148,7 +143,7 @@ internal sealed class ApprovedChanges(EpochConfiguration current, int latestVers
     {
         if (change.Encoded.Span.SequenceEqual(_lastApproved))
             return true;
-        if (NextEpoch.TryRead(change) is not { } next || next.Problem(current) is not null
+        if (NextEpoch.TryRead(change) is not { Configuration.Salvage: null } next || next.Problem(current) is not null
             || !next.WithValidApprovals(current).ToChange(current.Limits).Encoded.Span.SequenceEqual(change.Encoded.Span)
             || next.Configuration.StateMachineVersion > latestVersion
             || (machine is not null && !MachineNames.Fits(next.Configuration.Limits.StateMachine, machine)))

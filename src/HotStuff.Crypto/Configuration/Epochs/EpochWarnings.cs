@@ -8,7 +8,6 @@ internal static class EpochWarnings
 {
     public static IEnumerable<string> Of(EpochTerms current, EpochTerms next, OwnerNames names) =>
     [
-        .. OfHistory(current.Limits, next.Limits, next.Salvage), .. OfRestores(current, next.Salvage),
         .. OfLimits(current, next), .. OfAddresses(current, next, names), .. OfKeys(current, next, names), .. OfVotes(current, next, names),
         .. OfObservers(current.Observers, next, names),
         .. OfAuthorities(current.Limits.Authorities?.Keys ?? [], next.Limits.Authorities?.Keys ?? []), .. OfItself(next, names),
@@ -41,32 +40,14 @@ internal static class EpochWarnings
     {
         if (next.Nodes.Where(node => !Ascii.IsValid(node.Address.Host)).ToList() is [_, ..] foreign)
             yield return $"the host of {Names(foreign, names)} has characters beyond ASCII, shown as \\uXXXX, and may imitate another name";
-        if (next.Salvage is { From: var from, IsExact: var isExact })
+        if (next.Salvage is { From: var from })
         {
-            yield return $"this is a salvage: the chain continues from block {from.Block.Hash} of view {from.View.Number}"
-                + (isExact ? ", and all later blocks are lost" : " or above, as the replicas' disks decide, and later blocks may be lost")
-                + ", even if clients received results for them";
+            yield return $"this is a salvage: the chain continues from block {from.Block.Hash} of view {from.View.Number}, "
+                + "and all later blocks are lost, even if clients received results for them";
         }
-    }
 
-    private static IEnumerable<string> OfHistory(ProtocolLimits before, ProtocolLimits after, Salvage? salvage)
-    {
-        if (salvage is not null && after.SignedCommands && after.History == before.History)
-            yield return "the clients' sessions continue, so a faulty replica can run lost commands again: draft with this binary";
-        if (salvage is { IsExact: true } && after.HistoryId == default)
-            yield return "the signatures of lost epochs stay valid, so an old disk can bring them back: draft with this binary";
-        if (!after.Revoked.All.IsEmpty)
+        if (!next.Limits.Revoked.All.IsEmpty)
             yield return "the revoked client keys lose their rights, which cannot be undone";
-    }
-
-    private static IEnumerable<string> OfRestores(EpochTerms current, Salvage? salvage)
-    {
-        if (salvage is { IsExact: true, Restores.All.IsEmpty: false }
-            && salvage.NeedsIntactReplicas(Committee.Of(current.Protocol, current.Validators.Length)))
-        {
-            yield return "fewer than a quorum of replicas are restored, so old disks could begin this salvage a second time: "
-                + "once it has begun, never start a disk from before it";
-        }
     }
 
     private static IEnumerable<string> OfLimits(EpochTerms current, EpochTerms next)

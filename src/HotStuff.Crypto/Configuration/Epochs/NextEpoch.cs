@@ -10,8 +10,8 @@ namespace HotStuff.Crypto;
 /// </summary>
 internal sealed class NextEpoch
 {
-    /// <summary>Maximum file size in bytes.</summary>
-    public const int MaxFileBytes = 1024 * 1024;
+    /// <summary>Maximum file size in bytes. The file of a salvage has all earlier epochs.</summary>
+    public const int MaxFileBytes = Genesis.MaxBytesWithHandovers;
 
     private StrongBox<Digest>? _digest;
 
@@ -26,6 +26,9 @@ internal sealed class NextEpoch
 
     /// <summary>Approvals, sorted by replica. A replica that rotates keys approves once with each epoch's key.</summary>
     public ImmutableArray<SignatureShare> Approvals { get; }
+
+    /// <summary>How a salvage ends the current epoch. Only its file has this, and the digest does not cover it.</summary>
+    public UnverifiedEnd? End { get; init; }
 
     /// <summary>Approving replicas, in ascending order.</summary>
     public IEnumerable<ReplicaId> Approvers => Approvals.Select(approval => approval.Signer).Distinct();
@@ -43,7 +46,7 @@ internal sealed class NextEpoch
     /// <param name="limits">The protocol limits. The block version cannot change, and the typed format cannot decrease.</param>
     /// <param name="stateMachineVersion">The state machine version.</param>
     /// <param name="commitments">New group commitments, if the scheme has any.</param>
-    /// <param name="salvage">Restart point for a stalled chain.</param>
+    /// <param name="salvage">The restored block from which the chain continues.</param>
     /// <exception cref="ConfigurationProblemException">The configuration is invalid.</exception>
     public static NextEpoch Draft(
         EpochConfiguration current,
@@ -89,9 +92,7 @@ internal sealed class NextEpoch
                 StateMachine = limits?.StateMachine ?? current.Limits.StateMachine,
                 TypedFormat = Math.Max(current.Limits.TypedFormat, limits?.TypedFormat ?? 1),
                 History = current.Limits.History + (salvage is not null && current.Limits.SignedCommands ? 1 : 0),
-                HistoryId = salvage is not null && (salvage.IsExact || EpochRules.NamesHistories(current.Limits))
-                    ? salvage.HistoryAfter(current.Limits.HistoryId)
-                    : current.Limits.HistoryId,
+                HistoryId = salvage?.HistoryAfter(current.Limits.HistoryId) ?? current.Limits.HistoryId,
                 Revoked = revoked ?? RevocationList.Empty,
             },
             StateMachineVersion = stateMachineVersion ?? current.StateMachineVersion,
@@ -146,7 +147,7 @@ internal sealed class NextEpoch
     public NextEpoch Approve(IReplicaSigner signer)
     {
         var approval = new SignatureShare(signer.Replica, signer.Sign(Statement));
-        return With([approval]);
+        return With([approval], End);
     }
 
     /// <summary>Adds the approvals of another copy.</summary>
@@ -154,7 +155,7 @@ internal sealed class NextEpoch
     public NextEpoch Merge(NextEpoch other)
     {
         return other.Digest == Digest
-            ? With(other.Approvals)
+            ? With(other.Approvals, End is null ? null : End with { Shares = [.. End.Shares.Union(other.End?.Shares ?? [])] })
             : throw new ConfigurationProblemException($"the files differ: {Digest} and {other.Digest}");
     }
 
@@ -251,7 +252,7 @@ internal sealed class NextEpoch
             .Distinct(),
     ];
 
-    private NextEpoch With(IEnumerable<SignatureShare> added)
+    private NextEpoch With(IEnumerable<SignatureShare> added, UnverifiedEnd? end)
     {
         var statement = Statement;
         var approvals = new Dictionary<(ReplicaId, bool WithNextKey), SignatureShare>();
@@ -261,7 +262,7 @@ internal sealed class NextEpoch
             approvals[(approval.Signer, withNextKey)] = approval;
         }
 
-        return new NextEpoch(Configuration, [.. approvals.Values.OrderBy(approval => approval.Signer)]);
+        return new NextEpoch(Configuration, [.. approvals.Values.OrderBy(approval => approval.Signer)]) { End = end };
     }
 
     /// <summary>Unlike a quorum, an owner's consent can come from its observer.</summary>

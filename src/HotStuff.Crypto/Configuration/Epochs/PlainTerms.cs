@@ -109,23 +109,12 @@ internal static class PlainTerms
         return $"{word[..ShownOfEachEnd]}...{word[^ShownOfEachEnd..]} ({text.Length} characters, digest {digest[..32]})";
     }
 
-    /// <summary>A salvage's view with the time that it stands for, such as <c>1767225600000000 (2026-01-01 00:00:00 UTC)</c>.</summary>
-    public static string AsTime(View view)
-    {
-        var time = view < Salvage.FirstView ? "before any valid time"
-            : view > EpochRules.LastSalvageView ? "after the year 9999"
-            : DateTimeOffset.FromUnixTimeMilliseconds(view.Number / 1000)
-                .ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
-        return $"{view.Number} ({time})";
-    }
-
     // The file has all of these in one hexadecimal string.
     private static Term[] TermsOf(Salvage salvage) =>
     [
-        new("salvage", "salvage resumes in view", AsTime(salvage.View)),
+        new("salvage", "salvage number", salvage.Number.ToString(CultureInfo.InvariantCulture)),
         new("salvage", "salvage continues from block", salvage.From.Block.Hash.ToString()),
-        new("salvage", "salvage keeps later blocks that a replica has", salvage.IsExact ? "no" : "yes"),
-        .. salvage.Restores.All.Select((floor, i) => new Term("salvage", $"salvage is for restore {i + 1}", AsTime(floor))),
+        .. salvage.Restores.All.Select((nonce, i) => new Term("salvage", $"salvage is for restore {i + 1}", $"{nonce:x16}")),
         new(
             "salvage",
             "salvage block was certified in",

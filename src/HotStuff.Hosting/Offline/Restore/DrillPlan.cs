@@ -5,11 +5,11 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.Offline;
 
-/// <summary>Rehearses a restore in the temporary directory. It signs nothing, so it leaves nothing that the real chain accepts.</summary>
+/// <summary>Rehearses a restore in the temporary directory. It leaves nothing that the real chain accepts.</summary>
 internal sealed record DrillPlan(string GenesisFile, string BackupFile) : OfflinePlan(GenesisFile)
 {
     /// <summary>Why the owners could not continue the chain from these copies, as far as its replicas show; null if they could.</summary>
-    public static string? WhyNoSalvage(RestorePlan plan, Genesis genesis, ChainStatus status, DateTimeOffset now)
+    public static string? WhyNoSalvage(RestorePlan plan, Genesis genesis, ChainStatus status)
     {
         var (kept, today) = (plan.History.Epochs.Latest, plan.Epochs.Latest);
         today = status.Configuration.Epoch > today.Epoch ? status.Configuration : today;
@@ -22,12 +22,19 @@ internal sealed record DrillPlan(string GenesisFile, string BackupFile) : Offlin
 
         if (status.Epochs is { } running && plan.History.WhyNotIn(running) is { } doubt)
             return $"the copies may be of another history than the running chain, so take a new backup: {doubt}";
-        var salvage = SalvageChoice.Decide(Salvage.ViewAt(now), plan.History.Certificate, isRestore: true) with
-        {
-            Restores = new(kept.Validators.Select((_, i) => Salvage.FirstView.Plus(i))),
-        };
+        var salvage = Salvage.Of(plan.History.Certificate, new(kept.Terms.Nodes.Select(node => (long)node.Replica.Index)));
         var draft = plan.Carried.Draft(salvage, new ValidatorChanges().Make(kept), new OwnerChanges { Founders = genesis.Founders }, []);
         return EpochRules.NoRoom(EpochFile.EncodedBytes(draft.Configuration.Terms) + salvage.Encode().Length, kept.Limits);
+    }
+
+    /// <summary>Why a key file could not approve a restore in this epoch; null if it could. No replica accepts what it signs.</summary>
+    public static string? WhyNoApproval(EpochConfiguration kept, ReplicaSigner signer)
+    {
+        var (statement, replica) = ("hotstuff/drill/1"u8.ToArray(), signer.Replica);
+        return kept.Identities.Verify(replica, statement, signer.Sign(statement))
+            && kept.CreateScheme(new ShareCache()).VerifyShare(statement, new SignatureShare(replica, signer.SignShare(statement)))
+                ? null
+                : $"it does not have the keys that {replica} had in epoch {kept.Epoch.Number}";
     }
 
     public override string Run(IStateMachine machine)

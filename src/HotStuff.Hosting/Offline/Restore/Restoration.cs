@@ -1,3 +1,4 @@
+using System.Text;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateStore;
@@ -5,16 +6,13 @@ using HotStuff.Storage;
 
 namespace HotStuff.Offline;
 
-/// <summary>Fills the empty stores of a replica from a <see cref="ProvenHistory"/> (docs/operate/backup.md).</summary>
+/// <summary>Fills the empty stores of a replica from a <see cref="ProvenHistory"/> (docs/operate/restore.md).</summary>
 internal sealed class Restoration(ProvenHistory history)
 {
     private const long CacheBytes = 8 * 1024 * 1024;
 
-    /// <summary>
-    /// Set if the whole chain was lost, so that no replica can tell this one what it has signed. The replica then signs no vote or
-    /// proposal up to the view of this time, which only a later <see cref="Salvage"/> passes.
-    /// </summary>
-    public DateTimeOffset? ChainLostAt { get; init; }
+    /// <summary>Set if the whole chain was lost. No node then starts on the data before <see cref="SalvageStart"/> has run.</summary>
+    public RestoreId? Id { get; init; }
 
     public WorkProgress Progress { get; init; } = WorkProgress.None;
 
@@ -31,6 +29,8 @@ internal sealed class Restoration(ProvenHistory history)
             Into(store, new RocksDisk(Path.Combine(target.Path, "state"), CacheBytes));
         using (var checksums = new ChecksumFolder(target.Path))
             Into(checksums);
+        if (Id is { } id)
+            DurableFile.Create(Path.Combine(target.Path, RestoredStore.IdFile), Encoding.ASCII.GetBytes($"{id}\n"), overwrite: false);
         target.Complete();
     }
 
@@ -55,8 +55,9 @@ internal sealed class Restoration(ProvenHistory history)
         }
 
         // Without a record, the replica asks the others what it has signed, as it does with an empty disk.
-        if (ChainLostAt is { } time)
-            store.Persist(SafetyRecord.Initial(history.Certificate) with { Floor = Salvage.ViewAt(time) });
+        // The floor keeps a program that is still built with 0.6.0 from voting in the lost history.
+        if (Id is not null)
+            store.Persist(SafetyRecord.Initial(history.Certificate) with { Floor = LiveSalvage.Floor });
         store.Flush();
     }
 

@@ -23,7 +23,7 @@ internal static class RestoreChecks
 
     /// <summary>One faulty replica or old disk must not be able to prevent the restore, so only f+1 reports count.</summary>
     public static string? WhyNotLost(ProvenHistory history, ChainStatus status) =>
-        SalvageChoice.ReportsOf(status).Count < status.Configuration.Committee.OneHonest ? null
+        status.Replicas.Count(replica => replica?.Epoch == status.Configuration.Epoch) < status.Configuration.Committee.OneHonest ? null
         : status.Configuration.Epoch > history.Epochs.Latest.Epoch
             ? $"the chain has reached epoch {status.Configuration.Epoch.Number}, but the copies end in epoch "
                 + $"{history.Epochs.Latest.Epoch.Number}: restore without --lost-chain, or add a newer copy"
@@ -32,6 +32,17 @@ internal static class RestoreChecks
             ? $"{intact} replicas are running with these blocks, so the chain is not lost: start this replica with an empty data "
                 + "directory, or restore without --lost-chain. To undo commands, stop all replicas first"
         : null;
+
+    /// <summary>A salvage is for a quorum's restores, which have all ended at its block.</summary>
+    public static string? WhyNotFor(IReadOnlyCollection<RestoreId> restores, ProvenHistory history)
+    {
+        var (last, quorum) = (history.Last, history.Epochs.Latest.Committee.Quorum);
+        return restores.Where(id => !id.EndsAt(history.Epochs, last.Id, last.Height, last.Time)).ToList() is [_, ..] others
+            ? $"these copies lead to a block at height {last.Height.Number}, but the restore {string.Join(", ", others)} has ended at "
+                + "another one: all members must restore from the same copies, to the same height"
+            : restores.Count < quorum ? $"{restores.Count} restores are named, and {quorum} are needed: add the others with --restored"
+            : null;
+    }
 
     /// <summary>Warns of each running observer that has a later certified block than a plan.</summary>
     public static IEnumerable<string> NewerObservers(RestorePlan plan, ChainStatus status) => status.Observers

@@ -24,7 +24,7 @@ internal sealed class RestorePlan
         RequireAgreement(options.Own.Extend(EpochChain.TrustedBy(genesis)));
         (Descent, Start) = Choose(blocks, options, progress);
         if (options.ToHeight > Descent.Top.Height)
-            throw Failure($"--to-height is {options.ToHeight.Value.Number}, but the copies prove only height {Descent.Top.Height.Number}");
+            throw Failure($"the copies prove only height {Descent.Top.Height.Number}, and not height {options.ToHeight.Value.Number}");
         var checksums = new CombinedChecksums(copies, Descent.Runs);
         History = new ProvenHistory(Epochs.UpTo(Descent.Kept!.Epoch), Start.Snapshot, Descent.Kept.Certificate, Descent.Runs)
         {

@@ -35,7 +35,7 @@ internal sealed class RestoreReport(RestorePlan plan)
         if (last.Epoch < plan.Epochs.Latest.Epoch)
         {
             yield return $"warning: this gives up all epochs after epoch {last.Epoch.Number}, and the chain had reached "
-                + $"{plan.Epochs.Latest.Epoch.Number}. The replicas need the keys that they had then, and signers an empty record";
+                + $"{plan.Epochs.Latest.Epoch.Number}. Members must approve with the keys that they had then, and reset their signers";
         }
 
         foreach (var line in plan.Losses.Concat(plan.Carried.Describe()))

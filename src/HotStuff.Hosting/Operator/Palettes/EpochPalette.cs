@@ -35,7 +35,7 @@ internal sealed class EpochPalette : ICommandPalette
             with { Changes = true },
         Command("review", "Lists everything that the next epoch changes, without signing", On(Review))
             with { Operand = FileOperand, NeedsOperand = true },
-        Command("approve", "Approves the next epoch with the key of this replica", On(ApproveAsync), Merged, Reviewed, VouchFor)
+        Command("approve", "Approves the next epoch with the key of this replica", On(Approve), Merged, Reviewed, VouchFor)
             with { Operand = FileOperand, NeedsOperand = true, Changes = true },
         Command("submit", "Starts the next epoch if enough replicas have approved it", On(SubmitAsync))
             with { Operand = FileOperand, NeedsOperand = true, Changes = true },
@@ -126,7 +126,7 @@ internal sealed class EpochPalette : ICommandPalette
         .. EpochReview.Changes(current.Terms, next.Configuration.Terms, founders),
     ];
 
-    private static async Task<CommandResult> ApproveAsync(IEpochNode node, CommandArguments arguments, CancellationToken cancellation)
+    private static CommandResult Approve(IEpochNode node, CommandArguments arguments)
     {
         var file = PathOf(node, arguments.Operand!);
         var current = node.Configuration;
@@ -136,11 +136,8 @@ internal sealed class EpochPalette : ICommandPalette
         var vouchedFor = HostNames.Split(arguments.Text(VouchFor) ?? "");
         if (OwnerRules.WhyNotApprove(current.Terms, next.Configuration.Terms, node.Founders, vouchedFor) is { } unproven)
             throw new CommandProblemException($"{file}: {unproven}");
-        if (await SalvageChoice.WhyNotApproveAsync(next, node.Replicas.Time.GetUtcNow(), node.Replicas, cancellation) is { } far)
-            throw new CommandProblemException($"{file}: {far}");
         if (arguments.Text(Merged) is { } other)
             next = next.Merge(NextEpoch.Load(PathOf(node, other)));
-        var losses = await LossesAsync(node, next.Configuration, cancellation);
         (next, var renewed) = node.Approve(next, file);
         next.Save(file);
         var terms = next.Configuration;
@@ -148,27 +145,9 @@ internal sealed class EpochPalette : ICommandPalette
             ? []
             : [$"{renewed}: private, for {node.Self} only; the node switches to it when epoch {terms.Epoch.Number} starts"];
         return CommandResult.Lines(
-            [.. made, .. Describe(file, next, current, node.Founders), .. losses],
+            [.. made, .. Describe(file, next, current, node.Founders)],
             next.ProblemWith(current, EpochReview.NamesIn(terms.Terms, node.Founders))
                 ?? "no approval is missing: 'epoch submit' starts the epoch");
-    }
-
-    /// <summary>What a salvage gives up of this node's remembered epochs and blocks.</summary>
-    private static async Task<string[]> LossesAsync(IEpochNode node, EpochConfiguration draft, CancellationToken cancellation)
-    {
-        if (draft.Salvage is not { } salvage)
-            return [];
-        var status = await node.Replicas.AskAsync(next: null, cancellation);
-        if (SalvageChoice.WhyNotOwnBlock(salvage, status, [node.Self]) is { } other)
-            throw new CommandProblemException(other);
-        var kept = EpochChain.TrustedBy(node.RecentGenesis);
-        var remembered = EpochMemory.Of(node.Genesis)?.RecallWithLost() ?? kept;
-        return
-        [
-            .. RestoreChoice.Forgotten(kept, salvage.From, remembered),
-            .. RestoreChoice.Revived(draft, remembered),
-            .. SalvageChoice.LossesOf(salvage, status, [node.Self]),
-        ];
     }
 
     private static async Task<CommandResult> SubmitAsync(IEpochNode node, CommandArguments arguments, CancellationToken cancellation)

@@ -13,9 +13,9 @@ internal sealed class LostHistory(NodeWorld world, Block approved, IEnumerable<B
 
     public int Commands => _batches.Sum(batches => batches.Sum(batch => batch.Count));
 
-    /// <summary>The blocks that end the epoch after the restore are in the salvage's views.</summary>
-    public bool Has(Block block) =>
-        _blocks.Contains(block.Id) || (block.Epoch == approved.Epoch && block.Height > approved.Height && block.View < Salvage.FirstView);
+    public bool Has(Block block) => _blocks.Contains(block.Id)
+        || (block.Epoch == approved.Epoch && block.Height > approved.Height
+            && (EpochChange.In(block) is not { } change || EpochChange.SalvageOf(change) is null));
 
     public void Begin(in CommandContext context, long sequence, ReadOnlySpan<byte> command) => _sequence = sequence;
 

@@ -24,7 +24,7 @@ internal sealed class BackupOperator(NodeWorld world)
         }
 
         victim.Crash(Pause, losesPower: false);
-        Restore(victim, backup, chainLostAt: null);
+        Restore(victim, backup, id: null);
     });
 
     /// <summary>Retries until a backup succeeds, and compares it with the chain.</summary>
@@ -55,16 +55,25 @@ internal sealed class BackupOperator(NodeWorld world)
     }
 
     /// <summary>Gives a replica that is down a new disk.</summary>
-    public void Restore(SimulatedNode node, Backup backup, DateTimeOffset? chainLostAt)
+    public void Restore(SimulatedNode node, Backup backup, RestoreId? id)
     {
         world.Note($"{node.Id} is restored from the backup at height {backup.Committed.Height.Number}");
         world.Count("restores");
         var drive = node.Drive = new Drive(world.Genesis.ChainId);
         using var store = new DriveStore(drive, Process) { Committed = block => world.Chain.Committed(node, block) };
-        var restoration = new Restoration(backup) { ChainLostAt = chainLostAt };
+        var restoration = new Restoration(backup) { Id = id };
         restoration.Into(store, new DriveStateDisk(drive, Process));
-        if (chainLostAt is not null)
+        if (id is not null)
             restoration.Into(drive.Checksums);
+    }
+
+    public RestoreId NewId(Backup backup) => RestoreId.Of(backup.Epochs, backup.Last, (long)Process.Machine.Dice.Next());
+
+    /// <summary>Completes the restore of a lost chain on a replica that is still down.</summary>
+    public void Complete(SimulatedNode node, RestoreId id, VerifiedSalvage salvage)
+    {
+        using var store = new DriveStore(node.Drive, Process) { Committed = block => world.Chain.Committed(node, block) };
+        SalvageStart.In(store, id, salvage);
     }
 
     public Task<ChainStatus> AskStatusAsync() => HotStuffClient.AskStatusAsync(world.OptionsOf(Process), includeDigest: false, AnswerBound);

@@ -7,15 +7,13 @@ namespace HotStuff.NodeSimulation;
 /// <summary>All disks are lost under load, some time after a backup, and the owners bring the chain back from what survives.</summary>
 internal sealed class Disaster(NodeWorld world)
 {
-    // A decision's view is a time, and its views cover the next second.
-    private static readonly TimeSpan BetweenDecisions = TimeSpan.FromSeconds(3);
+    // Long enough for a hostile member to show all nodes what it has kept.
+    private static readonly TimeSpan Exposure = TimeSpan.FromSeconds(3);
 
     private readonly BackupOperator _backups = new(world);
     private readonly SignatureCheck _signatures = new(world);
     private Genesis _distributed = world.Genesis;
-    private Backup? _older;
     private ForgottenObserver? _forgotten;
-    private int? _daysAhead;
     private bool _isClientTold;
 
     private SimulatedProcess Process => _backups.Process;
@@ -27,12 +25,6 @@ internal sealed class Disaster(NodeWorld world)
         _forgotten = world.Plan.ForgetsObserver ? new ForgottenObserver(world, copies.Observer!) : null;
         var nodes = world.Nodes.Where(node => !node.HasLeft && node != _forgotten?.Node).ToList();
         _signatures.Record(nodes);
-        if (world.Plan.RestoresOneFromOlderBackup)
-        {
-            _older = await _backups.TakeAsync();
-            await world.Workload.WorkAsync(Process, world.Plan.LostBlocks);
-        }
-
         var backup = await _backups.TakeAsync();
         // No restore brings back the blocks below the backup's checkpoint, so the archives must have them before the loss.
         if (world.Archives is { } archives)
@@ -44,10 +36,10 @@ internal sealed class Disaster(NodeWorld world)
         _distributed = world.Operator.Distributed;
         for (var lost = 0; world.Plan.Mishap == Mishap.LostEpoch && lost < world.Plan.LostEpochs; lost++)
             await world.Operator.ChangeAsync("an epoch that will be lost", NextEpoch.Draft(world.Operator.Current));
-        if (world.Plan.Mishap is Mishap.Drill or Mishap.WithdrawnRestore && world.Member is { } member)
+        if (world.Plan.Mishap == Mishap.WithdrawnRestore && world.Member is { } member)
         {
-            member.KeepOffering(new UnusedRestore(world, member.Node.Id, backup, Process.Time.GetUtcNow()));
-            await Process.Delay(BetweenDecisions);
+            member.KeepOffering(new UnusedRestore(world, member.Node.Id, backup, _backups.NewId(backup)));
+            await Process.Delay(Exposure);
             // The real restore below would hide a halt.
             await SubmitAsync(survivor);
         }
@@ -55,7 +47,7 @@ internal sealed class Disaster(NodeWorld world)
         if (world.Plan.Mishap == Mishap.RepeatedRestore)
         {
             await LoseAndRestoreAsync(nodes, copies, backup, site, survivor);
-            await Process.Delay(BetweenDecisions);
+            await Process.Delay(Exposure);
         }
 
         await LoseAndRestoreAsync(nodes, copies, backup, site, survivor);
@@ -68,25 +60,19 @@ internal sealed class Disaster(NodeWorld world)
         _isClientTold = false;
         var starts = await LoseAsync(nodes, copies, backup);
         backup = copies.Combine(nodes, backup);
-        var lostAt = await RestoreAsync(nodes, backup);
         site.MoveIn();
+        await RestoreAsync(nodes, backup);
         starts.ForEach(start => start());
-        // A client presses for progress, which must wait for the owners.
         var submitted = SubmitAsync(survivor);
-        await Process.Delay(Process.Machine.Dice.Between(TimeSpan.Zero, TimeSpan.FromSeconds(5)));
-        if (world.Chain.Height > backup.Last.Height)
-            world.Fail(Checks.Restores, "the restored chain continues without the owners' approval");
         _forgotten?.KeepBusy(Process, () => SubmitAsync(survivor));
-        await world.Operator.SalvageAsync(backup.Certificate);
         if (_forgotten is not null)
             await _forgotten.RequireStopAsync(Process);
         if (world.Member is { StartsWithOldDisk: true, Node: var hostile })
         {
-            // The disk's epoch has the same number as the one that has just begun.
-            if (world.Plan.LosesEpochs)
-                await Process.Delay(BetweenDecisions);
+            await submitted;
+            await Process.Delay(Exposure);
             hostile.Crash(TimeSpan.Zero, losesPower: false);
-            _backups.Restore(hostile, backup, lostAt);
+            hostile.Drive = new Drive(world.Genesis.ChainId);
         }
 
         await submitted;
@@ -106,19 +92,22 @@ internal sealed class Disaster(NodeWorld world)
         return [.. starts, observer.ShutDown(losesPower: false)];
     }
 
-    private async Task<DateTimeOffset> RestoreAsync(List<SimulatedNode> nodes, Backup backup)
+    private async Task RestoreAsync(List<SimulatedNode> nodes, Backup backup)
     {
         world.Chain.RollBackTo(backup);
         world.Operator.RollBackTo(backup.Last.Epoch, _distributed);
         _signatures.Compare(nodes);
         if (RestoreChecks.WhyNotRunning(backup, await _backups.AskStatusAsync()) is null)
             world.Fail(Checks.Restores, "a replica may be restored as if the chain were running");
-        // The machines of the restore may have a wrong clock.
-        var lostAt = Process.Time.GetUtcNow().AddDays(_daysAhead ??= Process.Machine.Dice.Chance(100) ? 3 : 0);
-        var firstHonest = nodes.Find(node => !node.IsByzantine);
-        foreach (var node in nodes.Where(node => node != world.Member?.Node || !world.Member.StartsWithOldDisk))
-            _backups.Restore(node, node == firstHonest ? _older ?? backup : backup, lostAt);
-        return lostAt;
+        var restores = nodes.Where(node => node != world.Member?.Node || !world.Member.StartsWithOldDisk)
+            .Select(node => (Node: node, Id: _backups.NewId(backup))).ToList();
+        var salvage = world.Operator.Salvage(backup, restores.Select(one => one.Id), absent: world.Member?.Node.Id);
+        world.Operator.Begin(salvage);
+        foreach (var (node, id) in restores)
+        {
+            _backups.Restore(node, backup, id);
+            _backups.Complete(node, id, salvage);
+        }
     }
 
     private async Task ResumeAsync(ReconnectingClient survivor, Backup backup)

@@ -51,7 +51,6 @@ internal sealed class LifeCycle(NodeWorld world, PlannedFault fault, Dice dice)
             LifeEvent.Observers when Current.Observers.IsEmpty => new ObserverNodeFaults(world, fault, dice).AddAsync(),
             LifeEvent.Upgrade when Current.StateMachineVersion < world.Workload.LatestVersion => UpgradeAsync(),
             LifeEvent.Backup => new BackupOperator(world).TakeAsync(),
-            LifeEvent.Salvage => Owners.SalvageAsync(restored: null),
             LifeEvent.Disaster when world.Workload.CanResume => new Disaster(world).RunAsync(),
             _ => Task.CompletedTask,
         };

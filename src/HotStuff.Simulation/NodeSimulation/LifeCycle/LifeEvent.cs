@@ -12,7 +12,6 @@ internal enum LifeEvent
     Observers,
     Upgrade,
     Backup,
-    Salvage,
 
     /// <summary>All disks are lost, and the chain is restored from a backup.</summary>
     Disaster,

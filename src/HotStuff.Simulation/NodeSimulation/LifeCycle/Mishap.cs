@@ -11,9 +11,6 @@ internal enum Mishap
     /// <summary>The chain is lost and restored already, and the owners have only the same backup afterwards.</summary>
     RepeatedRestore,
 
-    /// <summary>The owners rehearse the restore with their real keys, and a hostile member keeps the certificates.</summary>
-    Drill,
-
     /// <summary>The owners approve a restore that turns out to be unnecessary, and a hostile member keeps the approvals.</summary>
     WithdrawnRestore,
 }

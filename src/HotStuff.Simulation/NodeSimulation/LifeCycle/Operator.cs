@@ -1,5 +1,6 @@
 using HotStuff.Client;
 using HotStuff.Configuration;
+using HotStuff.Offline;
 using HotStuff.StateMachine;
 
 namespace HotStuff.NodeSimulation;
@@ -102,35 +103,25 @@ internal sealed class Operator
         activated();
     });
 
-    /// <summary>Salvages the chain from the last certificate of a backup, or else from the highest one that a replica reports.</summary>
-    public Task SalvageAsync(QuorumCertificate? restored) => _process.Run(async () =>
+    /// <summary>Drafts the salvage of these restores, and adds the approvals of all validators but one.</summary>
+    public VerifiedSalvage Salvage(ProvenHistory history, IEnumerable<RestoreId> restores, ReplicaId? absent)
     {
-        while (true)
-        {
-            var status = await AskStatusAsync();
-            var offered = restored is null ? SalvageChoice.ReportsOf(status).Select(report => report.HighestCertified) : [restored];
-            if (status.Configuration.Epoch == Current.Epoch && SalvageChoice.WhyNot(status) is null
-                && SalvageChoice.Highest(status, offered) is { } from)
-            {
-                var view = SalvageChoice.ViewFor(status, _process.Time.GetUtcNow());
-                var decision = SalvageChoice.Decide(view, from, isRestore: restored is not null, SalvageChoice.ReportsOf(status));
-                var wanted = NextEpoch.Draft(Current, salvage: decision);
-                var draft = _world.Member?.Drafts.Redraft(wanted) ?? wanted;
-                await ChangeAsync("a salvage", status.Unlisted(Distributed.Moves).ListIn(draft, Current));
-                return;
-            }
+        var current = history.Epochs.Latest;
+        var draft = NextEpoch.Draft(current, salvage: Consensus.Salvage.Of(history.Certificate, new(restores.Select(id => id.Nonce))));
+        var moved = Distributed.Moves.NotListedIn(current.Terms).ListIn(draft, current);
+        return current.Validators.Where(one => one.Replica != absent).Aggregate(
+            VerifiedSalvage.Of(history.Epochs, history.Last, moved), (salvage, validator) => salvage.Approve(KeysOf(validator)));
+    }
 
-            await _process.Delay(Pause);
-        }
-    });
+    /// <summary>Notes the epoch that the restored nodes will start in.</summary>
+    public void Begin(VerifiedSalvage salvage) => _epochs.Add(salvage.Next.Configuration);
 
     /// <summary>The owners approve another member's draft unless its review has a warning that their own draft would not have.</summary>
     public bool Approves(NextEpoch draft, NextEpoch wanted) =>
-        SalvageChoice.WhyNotApprove(draft, _process.Time.GetUtcNow(), status: null) is null
-        && !WarningsOf(draft).Except(WarningsOf(wanted), StringComparer.Ordinal).Any();
+        !WarningsOf(draft).Except(WarningsOf(wanted), StringComparer.Ordinal).Any();
 
-    private Task<ChainStatus> AskStatusAsync() =>
-        HotStuffClient.AskStatusAsync(_world.OptionsOf(_process), includeDigest: false, AnswerBound);
+    private ReplicaSigner KeysOf(Validator validator) =>
+        _world.Nodes[validator.Replica.Index].Keys.Find(keys => keys.HasKeysOf(validator))!;
 
     private IEnumerable<string> WarningsOf(NextEpoch draft) => EpochWarnings.Of(Current.Terms, draft.Configuration.Terms, OwnerNames.None);
 
@@ -180,7 +171,7 @@ internal sealed class Operator
     public NextEpoch ApprovedWithout(ReplicaId? absent, NextEpoch next)
     {
         foreach (var validator in Current.Validators.Union(next.Configuration.Validators).Where(one => one.Replica != absent))
-            next = next.Approve(_world.Nodes[validator.Replica.Index].Keys.Find(keys => keys.HasKeysOf(validator))!);
+            next = next.Approve(KeysOf(validator));
         return next;
     }
 

@@ -74,15 +74,6 @@ internal sealed class HostileDrafts(NodeWorld world, SimulatedNode node, Simulat
         await HotStuffClient.ProposeEpochAsync(world.OptionsOf(process), padded, AnswerBound);
     });
 
-    /// <summary>The member's version of a salvage that the owners want; null if they notice the difference.</summary>
-    public NextEpoch? Redraft(NextEpoch wanted)
-    {
-        if (!world.Plan.Tactics.HasFlag(Tactics.ExtremeDrafts) || wanted.Configuration.Salvage is not { } salvage)
-            return null;
-        var view = new View(Dice.Pick([(1L << 62) - 1, EpochRules.LastSalvageView.Number, Salvage.FirstView.Number]));
-        return Approved(() => NextEpoch.Draft(Current, salvage: salvage with { View = view }), wanted);
-    }
-
     private static NextEpoch? TryDraft(Func<NextEpoch> draft)
     {
         try

@@ -15,7 +15,7 @@ internal enum Tactics
     /// <summary>Repeats proposals, votes and certificates of earlier epochs and histories.</summary>
     OldMessages = 4,
 
-    /// <summary>Runs on its old disk while a restored chain waits for the salvage.</summary>
+    /// <summary>Runs on its old disk when a restored chain starts.</summary>
     OldDisk = 8,
 
     /// <summary>Holds authenticated, idle connections to the consensus ports.</summary>
@@ -27,7 +27,7 @@ internal enum Tactics
     /// <summary>Signs address notices with every key that it has, also for the far future.</summary>
     Notices = 64,
 
-    /// <summary>Asks the other owners to approve extreme limits, or a salvage with an extreme view.</summary>
+    /// <summary>Asks the other owners to approve extreme limits.</summary>
     ExtremeDrafts = 128,
 
     /// <summary>On a chain with authorities, tries a <see cref="NodeSimulation.Takeover"/> with every epoch.</summary>

@@ -42,7 +42,6 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
         ("readers", Timing.Repeated, one => one.StallReader()),
         ("reconfigure", Timing.Repeated, one => one.Reconfigure()),
         ("upgrade", Timing.Once, one => one.Events.Enqueue(LifeEvent.Upgrade)),
-        ("salvage", Timing.Once, one => one.Events.Enqueue(LifeEvent.Salvage)),
         ("backup", Timing.Once, one => one.BackUp()),
         (Disaster, Timing.Once, one => one.Events.EnqueueWithWork([LifeEvent.Disaster])),
         ("observers", Timing.Once, one => one.Events.Enqueue(LifeEvent.Observers)),

@@ -95,9 +95,6 @@ internal sealed record NodePlan
     /// <summary>The blocks between the backup and the loss of a disaster.</summary>
     public required int LostBlocks { get; init; }
 
-    /// <summary>Whether one honest replica is restored from a backup that is <see cref="LostBlocks"/> older than the others'.</summary>
-    public bool RestoresOneFromOlderBackup { get; init; }
-
     /// <summary>Whether an observer keeps running through a disaster, and the restore takes no copy from it.</summary>
     public bool ForgetsObserver { get; init; }
 

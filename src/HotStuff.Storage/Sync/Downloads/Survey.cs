@@ -18,10 +18,7 @@ internal sealed class Survey(Offers offers, Height above) : Download
     /// <summary>Lower offers are ignored.</summary>
     public Height AtLeast { get; init; }
 
-    /// <summary>Offers at these blocks are ignored.</summary>
-    public DoubtfulBlocks? Doubtful { get; init; }
-
-    public IReadOnlyList<Offer> Offers => [.. offers.Above(above).Where(offer => IsUsable(offer.Statement))];
+    public IReadOnlyList<Offer> Offers => [.. offers.Above(above).Where(offer => offer.Statement.Height >= AtLeast)];
 
     public override Progress Advance() => Progress.Waiting;
 
@@ -34,9 +31,6 @@ internal sealed class Survey(Offers offers, Height above) : Download
         var request = new SyncRequest.Blocks(Head: default, above, MaxBytes: 1);
         return (new Part(request, response => Accept(peer, response)), NoReservation);
     }
-
-    private bool IsUsable(CheckpointStatement offered) =>
-        offered.Height >= AtLeast && Doubtful?.Include(offered.Epoch, offered.Height) != true;
 
     private Outcome Accept(ReplicaId peer, SyncResponse untrusted) =>
         untrusted is SyncResponse.Blocks response && (response.Checkpoint is not { } offered || offers.TryAdd(peer, offered))

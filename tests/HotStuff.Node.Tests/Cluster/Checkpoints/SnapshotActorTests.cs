@@ -52,32 +52,6 @@ public sealed class SnapshotActorTests : ActorTests
     }
 
     [Fact]
-    public void A_restored_replica_signs_no_checkpoint_of_the_lost_epoch_even_when_consensus_has_left_it()
-    {
-        var first = Block.GenesisCertificate(Validators.Genesis.ChainId);
-        _store.Persist(SafetyRecord.Initial(first) with { Floor = Salvage.FirstView });
-        var actor = Start();
-        _store.Persist(SafetyRecord.Initial(first with { Statement = first.Statement with { Epoch = Epoch.Genesis.Next } }));
-
-        Take(10, actor);
-
-        Assert.Single(_store.Snapshots.All);
-        _peers[1].ExpectNoMsg(TimeSpan.Zero);
-    }
-
-    [Fact]
-    public void A_replica_that_missed_a_restore_signs_no_checkpoint_of_the_salvage()
-    {
-        var lost = _blocks[9];
-        var salvage = Validators.CreateBlock(Salvage.FirstView.Number, lost.Height.Number, lost.Justify, []);
-
-        _actor.Tell(new SnapshotActor.Piece(salvage, new ReadOnlySequence<byte>(Contents(10, 1)), IsLast: true), TestActor);
-
-        Assert.Single(_store.Snapshots.All);
-        _peers[1].ExpectNoMsg(TimeSpan.Zero);
-    }
-
-    [Fact]
     public void A_quorum_of_shares_makes_a_valid_certificate_in_any_order_of_arrival()
     {
         _actor.Tell(ShareOf(1, 10));
@@ -162,14 +136,11 @@ public sealed class SnapshotActorTests : ActorTests
         Assert.Equal(new Height(10), store.OldestHeight);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_certificate_of_an_abandoned_history_or_of_retired_keys_does_not_discard_the_state(bool hasEnded)
+    [Fact]
+    public void A_certificate_of_an_ended_epoch_does_not_discard_the_state()
     {
-        var (genesis, lost, epochs) = (Validators.Genesis, _blocks[9], EpochChain.Of(Validators.Genesis));
-        var own = hasEnded ? lost : Validators.CreateBlock(Salvage.FirstView.Number, lost.Height.Number, lost.Justify, []);
-        var known = hasEnded ? epochs.EndAt(_blocks[^1], epochs.Renewing(4), Validators.Signers) : epochs;
+        var (genesis, own, epochs) = (Validators.Genesis, _blocks[9], EpochChain.Of(Validators.Genesis));
+        var known = epochs.EndAt(_blocks[^1], epochs.Renewing(4), Validators.Signers);
         using var store = new MemoryStore(genesis.ChainId);
         store.Commit([.. _blocks.Take(9), own]);
         var setup = Setup(store) with { Membership = new KnownEpochs(genesis, known.Since(Epoch.Genesis)) };

@@ -177,79 +177,12 @@ public sealed class EpochSubmissionTests
         Assert.Single(PendingEpoch.Of(new ChainStatus(Current, [Report(), Report(), reporting, reporting])));
     }
 
-    [Theory]
-    [InlineData(0, null)]
-    [InlineData(-20, null)]
-    [InlineData(2, "ahead of")]
-    [InlineData(-40, "behind")]
-    public void A_salvage_is_approved_only_if_its_view_is_near_the_clock(int days, string? refusal) => Assert.Contains(
-        refusal ?? "approved",
-        SalvageChoice.WhyNotApprove(SalvageIn(Salvage.ViewAt(Now.AddDays(days))), Now, status: null) ?? "approved",
-        StringComparison.Ordinal);
-
     [Fact]
-    public void A_salvage_goes_beyond_the_clock_only_if_more_than_f_replicas_have()
+    public async Task A_salvage_is_rejected_with_the_command_that_takes_it()
     {
-        var future = Salvage.ViewAt(Now.AddYears(10));
-        var liar = Report() with { View = new View(long.MaxValue) };
-        var alone = new ChainStatus(Current, [Report(), Report(), Report(), liar]);
-        var restored = new ChainStatus(Current, [Report(), Report(), Report() with { Floor = future }, liar]);
+        var salvage = NextEpoch.Draft(Current, salvage: Salvage.Of(Block.GenesisCertificate(Current.ChainId), new([1])));
 
-        var view = SalvageChoice.ViewFor(restored, Now);
-
-        Assert.InRange(view.Number - future.Number, 2, 60_000_000);
-        Assert.Null(SalvageChoice.WhyNotApprove(SalvageIn(view), Now, restored));
-        Assert.Equal(Salvage.ViewAt(Now), SalvageChoice.ViewFor(alone, Now));
-        Assert.NotNull(SalvageChoice.WhyNotApprove(SalvageIn(view), Now, alone));
-    }
-
-    [Fact]
-    public async Task A_restore_is_rejected_if_more_than_f_replicas_still_have_later_blocks()
-    {
-        var last = Block.GenesisCertificate(Current.ChainId);
-        var restored = Report() with { Floor = Salvage.FirstView };
-        var restore = Approved(NextEpoch.Draft(Current, salvage: SalvageChoice.Decide(Salvage.ViewAt(Now), last, isRestore: true, [restored])), 0, 1, 2);
-        var intact = restored with { HighestCertified = last with { Statement = last.Statement with { View = new View(9) } } };
-
-        _replicas.Status = new ChainStatus(Current, [restored, restored, intact, intact]);
-        Assert.StartsWith("r2, r3 have later blocks than the backup", (await SubmitAsync(restore)).Reason, StringComparison.Ordinal);
-        var level = restored with { Floor = null, HighestCertified = last };
-        _replicas.Status = new ChainStatus(Current, [restored, restored, level with { Replica = new(2) }, level with { Replica = new(3) }]);
-        Assert.Equal(EpochStage.Submitted, (await SubmitAsync(restore)).Stage);
-        _replicas.Status = new ChainStatus(Current, [restored, restored, restored, intact]);
-        Assert.Equal(EpochStage.Submitted, (await SubmitAsync(restore)).Stage);
-    }
-
-    [Theory]
-    [InlineData(0, "r1, r2, r3 did not report a restore")]
-    [InlineData(9, "r3 has later blocks than the backup: to keep those, stop it, and name its data directory as a copy")]
-    public async Task A_restore_that_too_few_replicas_can_start_is_rejected_with_advice_that_loses_no_block(int viewOfLast, string reason)
-    {
-        var last = Block.GenesisCertificate(Current.ChainId);
-        var intact = Report() with { HighestCertified = last };
-        var restored = intact with { Floor = Salvage.FirstView };
-        var reached = last with { Statement = last.Statement with { View = new View(viewOfLast) } };
-        var restore = Approved(NextEpoch.Draft(Current, salvage: SalvageChoice.Decide(Salvage.ViewAt(Now), last, isRestore: true, [restored])), 0, 1, 2);
-
-        _replicas.Status = new ChainStatus(
-            Current,
-            [restored, intact with { Replica = new(1) }, intact with { Replica = new(2) }, intact with { Replica = new(3), HighestCertified = reached }]);
-
-        Assert.StartsWith(reason, (await SubmitAsync(restore)).Reason, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task The_salvage_of_an_earlier_restore_is_rejected_although_it_is_dated_after_the_last_one()
-    {
-        var first = Report() with { Floor = Salvage.ViewAt(Now) };
-        var again = first with { Floor = Salvage.ViewAt(Now.AddMinutes(5)) };
-        var decision = SalvageChoice.Decide(Salvage.ViewAt(Now.AddHours(2)), Block.GenesisCertificate(Current.ChainId), isRestore: true, [first]);
-        var restore = Approved(NextEpoch.Draft(Current, salvage: decision), 0, 1, 2);
-
-        _replicas.Status = new ChainStatus(Current, [again, again with { Replica = new(1) }, again with { Replica = new(2) }, null]);
-        Assert.StartsWith("it was not drafted for the last restore", (await SubmitAsync(restore)).Reason, StringComparison.Ordinal);
-        _replicas.Status = new ChainStatus(Current, [first, first, first, again with { Replica = new(3) }]);
-        Assert.Equal(EpochStage.Submitted, (await SubmitAsync(restore)).Stage);
+        Assert.EndsWith("hotstuff restore --salvage", (await SubmitAsync(Approved(salvage, 0, 1, 2))).Reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -264,39 +197,6 @@ public sealed class EpochSubmissionTests
 
         Assert.True(await waiting is { Stage: EpochStage.Begun, Status.IsWitnessed: true });
     }
-
-    [Fact]
-    public void It_takes_more_than_f_restored_replicas_to_make_a_salvage_a_restore()
-    {
-        var restored = Report() with { Floor = Salvage.ViewAt(Now) };
-
-        Assert.Null(SalvageChoice.Restored([restored, Report(), Report(), Report()], Current.Committee));
-        Assert.Equal([restored, restored], SalvageChoice.Restored([restored, Report(), restored, Report()], Current.Committee));
-    }
-
-    [Fact]
-    public void Replicas_still_count_as_restored_after_a_salvage_that_did_not_begin()
-    {
-        var waiting = Report() with { Floor = Salvage.ViewAt(Now) };
-        var skipped = waiting with { View = SalvageChoice.ViewFor(new ChainStatus(Current, [waiting, waiting, waiting, null]), Now).Previous };
-        var lostVotes = skipped with { Floor = skipped.View.Next };
-
-        Assert.NotNull(SalvageChoice.Restored([skipped, skipped, skipped], Current.Committee));
-        Assert.Null(SalvageChoice.Restored([lostVotes, lostVotes, lostVotes], Current.Committee));
-    }
-
-    [Fact]
-    public void It_takes_more_than_f_replicas_to_vouch_for_the_block_of_a_salvage()
-    {
-        var last = Block.GenesisCertificate(Current.ChainId);
-        var holder = Report() with { HighestCertified = last };
-
-        Assert.Equal([holder.Replica], SalvageChoice.OnlyHolders([holder, Report(), Report()], last.Block, Current.Committee));
-        Assert.Null(SalvageChoice.OnlyHolders([holder, holder, Report()], last.Block, Current.Committee));
-    }
-
-    private static NextEpoch SalvageIn(View view) =>
-        NextEpoch.Draft(Current, salvage: new Salvage(view, Block.GenesisCertificate(Current.ChainId)));
 
     private static ChainStatus WithFollowerAt(long follower, params long?[] heights) =>
         new(Current, [.. heights.Select(height => height is { } known ? Report(known) : null)])

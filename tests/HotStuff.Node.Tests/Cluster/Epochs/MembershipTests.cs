@@ -13,15 +13,6 @@ public sealed class MembershipTests
     public void The_keys_of_another_history_are_not_certified() => Assert.Null(Start("restore", current: 1).Certify(_keys.After("1b 1c")));
 
     [Fact]
-    public void A_restored_replica_certifies_only_epochs_that_follow_a_salvage()
-    {
-        var restored = new Membership(_keys.Genesis, []).Start(default, Epoch.Genesis, file: null, restored: Epoch.Genesis);
-
-        Assert.Null(restored.Certify(_keys.After("1b")));
-        Assert.NotNull(restored.Certify(_keys.After("restore")));
-    }
-
-    [Fact]
     public void Certified_keys_end_when_the_replica_follows_another_history()
     {
         var misled = Start().Certify(_keys.After("same 1b"))!;
@@ -109,7 +100,7 @@ public sealed class MembershipTests
     {
         var recent = new Membership(_keys.Genesis.Trusting(_keys.After("1b").Since(Epoch.Genesis)), []);
 
-        Assert.Equal("1a Current, 1b Prepared", KeysOf(recent.Start(default, Epoch.Genesis, file: null, restored: null), 1));
+        Assert.Equal("1a Current, 1b Prepared", KeysOf(recent.Start(default, Epoch.Genesis, file: null), 1));
     }
 
     [Fact]
@@ -197,7 +188,7 @@ public sealed class MembershipTests
 
     private Membership Start(string known = "", int current = 0, string? file = null, int self = 0) =>
         new Membership(_keys.Genesis, _keys.After(known).Since(Epoch.Genesis))
-            .Start(new(self), new(current), file is null ? null : _keys.After(file).Latest, restored: null);
+            .Start(new(self), new(current), file is null ? null : _keys.After(file).Latest);
 
     private KnownEpochs Publish(Membership membership)
     {

@@ -45,7 +45,7 @@ internal sealed class NamedKeys
         return change switch
         {
             "same" => NextEpoch.Draft(current),
-            "restore" => NextEpoch.Draft(current, salvage: new(Salvage.FirstView, Block.GenesisCertificate(Genesis.ChainId)) { IsExact = true }),
+            "restore" => NextEpoch.Draft(current, salvage: Salvage.Of(Block.GenesisCertificate(Genesis.ChainId), new([1]))),
             "o" => NextEpoch.DraftWithObservers(current, []),
             ['o', .. var key] => NextEpoch.DraftWithObservers(current, [Entry(key)]),
             ['-', .. var key] => NextEpoch.Draft(current, Without(key)),

@@ -100,20 +100,6 @@ public sealed class ExecutorActorTests : ActorTests
     }
 
     [Fact]
-    public void After_a_restore_an_executor_without_state_asks_for_no_checkpoint_above_its_commit()
-    {
-        var sync = CreateTestProbe();
-        _hasPeers = true;
-        _store.Commit([.. _blocks.Take(4)]);
-        _store.Prune(new Height(3));
-        _store.Persist(SafetyRecord.Initial(_blocks[4].Justify) with { Floor = Salvage.FirstView });
-
-        Start().Tell(new ExecutorActor.SyncReady(sync));
-
-        Assert.Equal(new Sync.DoubtfulBlocks(Epoch.Genesis, new Height(4)), sync.ExpectMsg<SyncActor.FetchState>().Doubtful);
-    }
-
-    [Fact]
     public void An_executor_without_state_fetches_a_snapshot_and_continues_with_the_stored_blocks()
     {
         var sync = CreateTestProbe();

@@ -18,7 +18,7 @@ internal sealed class ForkedChain
         First = EpochChain.Of(Genesis);
         while (Lost.Count < 12)
             Lost.Add(Child(Lost.LastOrDefault(Block.Genesis(Genesis.ChainId))));
-        (Kept, Restored) = End(Lost[..4], NextEpoch.Draft(First.Latest, salvage: new(Salvage.FirstView, Certify(Lost[3])) { IsExact = true }));
+        (Kept, Restored) = End(Lost[..4], NextEpoch.Draft(First.Latest, salvage: Salvage.Of(Certify(Lost[3]), new([1]))));
     }
 
     public Genesis Genesis { get; }

@@ -225,7 +225,7 @@ public sealed class OneHistoryTests : IDisposable
     public void An_archive_follows_a_second_restore_back_into_the_first_history()
     {
         var (blocks, first) = Chain.End(Chain.Lost, NextEpoch.Draft(Chain.First.Latest));
-        var salvage = new Salvage(Salvage.FirstView.Next, first.End!.Opening) { IsExact = true };
+        var salvage = Salvage.Of(first.End!.Opening, new([2]));
         var (returned, epochs) = Chain.End(blocks, NextEpoch.Draft(first.Latest, salvage: salvage), first);
         var stopped = Archive("stopped", Chain.Kept, Chain.Restored);
         Archive("twice", blocks, first);
@@ -242,7 +242,7 @@ public sealed class OneHistoryTests : IDisposable
     [Fact]
     public void An_audit_skips_the_branch_of_a_restore_that_was_repeated_from_a_later_block_of_the_same_epoch()
     {
-        var salvage = new Salvage(Salvage.FirstView.Next, Chain.Certify(Chain.Lost[^1])) { IsExact = true };
+        var salvage = Salvage.Of(Chain.Certify(Chain.Lost[^1]), new([2]));
         var (repeated, epochs) = Chain.End(Chain.Lost, NextEpoch.Draft(Chain.First.Latest, salvage: salvage));
         Archive("twice", Chain.Lost, Chain.First);
         Archive("twice", Chain.Kept, Chain.Restored);

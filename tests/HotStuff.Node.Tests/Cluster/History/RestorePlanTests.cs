@@ -268,7 +268,7 @@ public sealed class RestorePlanTests : IDisposable
         Assert.Contains("another history", WhyNot(Plan(Archive("lost", blocks, other)), Chain.Restored), StringComparison.Ordinal);
 
         static string? WhyNot(RestorePlan plan, EpochChain running) =>
-            DrillPlan.WhyNoSalvage(plan, Chain.Genesis, new(running.Latest, []) { Epochs = running }, DateTimeOffset.UnixEpoch);
+            DrillPlan.WhyNoSalvage(plan, Chain.Genesis, new(running.Latest, []) { Epochs = running });
     }
 
     [Fact]

@@ -10,7 +10,7 @@ public sealed class SecondEndTests : IDisposable
     private static readonly ForkedChain Chain = new();
     private static readonly EpochChain Ordinary = Chain.End(Chain.Lost, NextEpoch.Draft(Chain.First.Latest)).Epochs;
     private static readonly EpochChain Again = Chain.End(
-        Chain.Lost[..4], NextEpoch.Draft(Chain.First.Latest, salvage: Chain.Restored.Latest.Salvage! with { View = Salvage.FirstView.Next })).Epochs;
+        Chain.Lost[..4], NextEpoch.Draft(Chain.First.Latest, salvage: Salvage.Of(Chain.Restored.Latest.Salvage!.From, new([2])))).Epochs;
 
     private readonly MemoryStore _store = new(Chain.Genesis.ChainId);
 
@@ -46,24 +46,6 @@ public sealed class SecondEndTests : IDisposable
         Assert.Equal([false, false, false, false], Send(epochs, Chain.Restored, 1, 1, null, 7));
         Assert.Empty(_store.Handovers);
         Assert.Equal([true], Send(epochs, Chain.Restored, 2));
-    }
-
-    [Fact]
-    public void A_restored_replica_follows_an_ordinary_end_only_when_a_quorum_has()
-    {
-        _store.Persist(SafetyRecord.Initial(Chain.Certify(Chain.Lost[3])) with { Floor = Salvage.FirstView });
-
-        Assert.Equal([false, false, true], Send(Start(Chain.First), Ordinary, 1, 2, 3));
-    }
-
-    [Theory]
-    [InlineData(2, false)]
-    [InlineData(3, true)]
-    public void A_replica_whose_restore_is_not_named_needs_a_quorum_of_witnesses_unless_the_salvage_continues_from_its_block(int block, bool areTwoEnough)
-    {
-        _store.Persist(SafetyRecord.Initial(Chain.Certify(Chain.Lost[block])) with { Floor = Salvage.FirstView });
-
-        Assert.Equal([false, areTwoEnough, true], Send(Start(Chain.First), Again, 1, 2, 3));
     }
 
     [Fact]

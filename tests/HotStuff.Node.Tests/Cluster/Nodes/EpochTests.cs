@@ -87,39 +87,16 @@ public sealed class EpochTests
 
     [Fact]
     [Trait("Run", "long")]
-    public async Task When_all_replicas_but_one_lose_their_data_operators_salvage_the_chain_from_that_one()
+    public async Task A_running_node_neither_approves_nor_proposes_a_salvage()
     {
         await using var nodes = new TestNodes(4) { Tls = TlsMode.Required };
-        for (var i = 0; i < 4; i++)
-            await nodes.StartAsync(i, Settings);
-        await using (var client = await nodes.ConnectAsync())
-        {
-            for (var i = 0; i < 10; i++)
-                await client.SubmitAsync(StateMachine.KeyValueCommand.Increment("n"u8, 1));
-        }
+        await nodes.StartAsync(1, Settings);
 
-        for (var i = 1; i < 4; i++)
-            await nodes.Nodes[i].StopAsync();
-        for (var i = 1; i < 4; i++)
-            await nodes.StartAsync(i, $"{Settings}, recovery-timeout = 5 m");
-        await Eventually.Holds(async () => (await nodes.StatusAsync()).Count(status => status?.Floor is not null) == 3);
+        var left = Block.GenesisCertificate(nodes.Genesis.ChainId);
+        var salvage = nodes.Approve(Crypto.NextEpoch.Draft(nodes.Nodes[1].Configuration, salvage: Salvage.Of(left, new([1]))));
 
-        var present = nodes.Nodes[0].Configuration;
-        var left = (await nodes.StatusAsync())[0]!.HighestCertified!;
-        var view = Salvage.ViewAt(TimeProvider.System.GetUtcNow());
-        var invented = left with { Statement = left.Statement with { View = left.View.Next } };
-        Assert.Contains("no valid certificate", nodes.Nodes[1].Propose(Decide(invented))?.Text, StringComparison.Ordinal);
-        Assert.Contains("no valid certificate", NotApproved(nodes.Nodes[1], Decide(invented)), StringComparison.Ordinal);
-        Assert.Null(nodes.Nodes[1].Propose(Decide(left)));
-
-        await Eventually.Holds(() => nodes.Nodes.Values.All(node => node.Configuration.Epoch == new Epoch(1)));
-        await using var later = await nodes.ConnectAsync();
-        var counted = await later.SubmitAsync(StateMachine.KeyValueCommand.Increment("n"u8, 1));
-        Assert.Equal("11"u8, StateMachine.KeyValueResult.TryRead(counted.Result)!.Value.Span);
-        await Eventually.Holds(async () =>
-            (await nodes.StatusAsync()).Select(status => status?.StateDigest).Distinct().Count() == 1);
-
-        Crypto.NextEpoch Decide(QuorumCertificate from) => nodes.Approve(Crypto.NextEpoch.Draft(present, salvage: new Salvage(view, from)));
+        Assert.Equal(EpochRules.SalvageIsOffline, nodes.Nodes[1].Propose(salvage)?.Text);
+        Assert.EndsWith(EpochRules.SalvageIsOffline, NotApproved(nodes.Nodes[1], salvage), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -2,7 +2,7 @@ using HotStuff.Cluster;
 
 namespace HotStuff.Host.Tests.Running;
 
-/// <summary>Follows docs/operate/backup.md with real processes.</summary>
+/// <summary>Follows docs/operate/restore.md with real processes.</summary>
 public sealed class DisasterRecoveryTests
 {
     [Fact]
@@ -33,6 +33,7 @@ public sealed class DisasterRecoveryTests
             (await cluster.RunAsync("down")).Succeeded();
             Directory.Delete(data, recursive: true);
             (await cluster.RunAsync("restore", backup, "--data", data, "--lost-chain", "--ignore-checksums")).Succeeded();
+            await LostChain.SalvageAsync(cluster.Path, [(cluster.File("replica-0.key"), data)], backup);
             (await cluster.UpAsync()).Succeeded();
             Assert.Equal("1\n", (await cluster.RunAsync("kv", "get", "n", "--read", "stale")).Succeeded());
         }
@@ -70,15 +71,14 @@ public sealed class DisasterRecoveryTests
             Assert.EndsWith("use --lost-chain", (await cluster.RunAsync("restore", backup, "--data", data)).FailedWith(1), StringComparison.Ordinal);
             var report = await cluster.RunAsync(["restore", backup, cluster.File("archive"), .. beforeAccident, "--data", data, "--lost-chain"]);
             Assert.Contains("gives up 4 commands", report.Succeeded(), StringComparison.Ordinal);
-            (await cluster.UpAsync()).Succeeded();
-            var halted = await cluster.RunAsync("status");
-            Assert.Contains("the chain is halted: see \"Restore a lost chain\"", halted.FailedWith(1), StringComparison.Ordinal);
-            (await cluster.RunAsync(["epoch", "salvage", "--backup", cluster.File("archive"), .. beforeAccident, "--out", epoch])).Succeeded();
+            string[] restored = ["--restored", LostChain.IdOf(data)];
+            (await cluster.RunAsync(["epoch", "salvage", "--backup", cluster.File("archive"), .. restored, "--out", epoch])).Succeeded();
             var approval = await Tool.RunAsync(
-                "epoch", "approve", epoch, "--key", cluster.File("replica-0.key"), "--own", backup, "--own", cluster.File("archive"), "--yes");
+                ["epoch", "approve", epoch, "--key", cluster.File("replica-0.key"), .. restored, "--own", backup, "--own", cluster.File("archive"), "--yes"]);
             Assert.Contains($"your copy {cluster.File("archive")} reaches", approval.Succeeded(), StringComparison.Ordinal);
             Assert.DoesNotContain(backup, approval.Output, StringComparison.Ordinal);
-            (await cluster.RunAsync("epoch", "submit", epoch)).Succeeded();
+            (await cluster.RunAsync("restore", "--salvage", epoch, "--data", data)).Succeeded();
+            (await cluster.UpAsync()).Succeeded();
 
             Assert.Equal("13\n", (await cluster.RunAsync("kv", "incr", "n")).Succeeded());
             var watch = await cluster.RunAsync("kv", "watch", "n", "--count", "1", "--after", kept);

@@ -63,11 +63,14 @@ public sealed class PrintedStepTests
         fails "state machine is 'kv'" hotstuff restore ../monday.backup --data data --lost-chain --machine events
 
         cd ..
-        says approve hotstuff restore monday.backup --genesis 'my chain/genesis.json' --data data --lost-chain
+        says drafts hotstuff restore monday.backup --genesis 'my chain/genesis.json' --data data --lost-chain
         grep -x kv data/machine
+        eval "$(step 'hotstuff epoch salvage.*')"
+        hotstuff epoch approve epoch-1.json --key 'my chain/replica-0.key' --restored $(< data/restore.id) --yes
+        hotstuff restore --salvage - --genesis 'my chain/genesis.json' --data data < epoch-1.json
         hotstuff node --genesis 'my chain/genesis.json' --key 'my chain/replica-0.key' --data data &
         started
-        eval "$(step 'hotstuff epoch salvage.*')"
+        says 2 hotstuff kv get b --genesis 'my chain/genesis.json'
         """);
 
     [PlatformFact(Needs.Linux)]
@@ -81,11 +84,11 @@ public sealed class PrintedStepTests
         hotstuff backup lost.backup
         kill $!; wait $!
         hotstuff restore kept.backup --data data --lost-chain
+        hotstuff epoch salvage --backup kept.backup --restored $(< data/restore.id)
+        hotstuff epoch approve epoch-1.json --key replica-0.key --restored $(< data/restore.id) --yes
+        hotstuff restore --salvage epoch-1.json --data data
         hotstuff node --key replica-0.key --data data &
         started
-        hotstuff epoch salvage
-        hotstuff epoch approve epoch-1.json --key replica-0.key --yes
-        hotstuff epoch submit epoch-1.json
         says open hotstuff kv get invoice --receipt kept.json
 
         hotstuff verify kept.json
@@ -141,8 +144,13 @@ public sealed class PrintedStepTests
         started
         fails 'add --open' hotstuff epoch draft --move 0=a.example
         fails 'add --open' hotstuff epoch draft --add 1 --as-observers --hosts a.example
-        fails 'add --open' hotstuff epoch salvage --move 0=a.example
         fails 'add --open' hotstuff pbm epoch draft --add 1 --hosts a.example
+        hotstuff backup a.backup
+        kill $!; wait $!
+        hotstuff restore a.backup --data restored --lost-chain
+        fails 'add --open' hotstuff epoch salvage --backup a.backup --restored $(< restored/restore.id) --move 0=a.example
+        hotstuff node --genesis genesis.json --key replica-0.key --data data &
+        started
         hotstuff epoch draft --move 0=a.example --open
         """);
 

@@ -113,10 +113,12 @@ public sealed class InvoiceConsortiumTests : IDisposable
         var backup = Delta.PathOf("monday.backup");
         Array.ForEach(_members, member => Directory.Move(member.PathOf("data"), member.PathOf("lost-data")));
         await AllAsync(member => member.OnChainAsync("restore", backup, "--data", "data", "--lost-chain"));
+        var file = Alpha.PathOf("epoch-2.json");
+        await Alpha.OnChainAsync(["epoch", "salvage", "--backup", backup, .. _members.SelectMany(Restored)]);
+        foreach (var member in new[] { Alpha, Beta, Gamma })
+            await member.OnChainAsync(["epoch", "approve", file, "--key", member.KeyFile, .. Restored(member), "--yes"]);
+        await AllAsync(member => member.OnChainAsync("restore", "--salvage", file, "--data", "data"));
         await AllAsync(member => member.StartAsync());
-        await Alpha.OnChainAsync("epoch", "salvage", "--backup", backup);
-        await ApproveAsync("epoch-2.json");
-        await Alpha.OnChainAsync("epoch", "submit", "epoch-2.json");
 
         await CheckErasedAsync(erased);
         await Beta.CallAsync(HttpMethod.Get, $"alpha/{lost}/document", HttpStatusCode.NotFound);
@@ -124,6 +126,8 @@ public sealed class InvoiceConsortiumTests : IDisposable
         await SendAsync(Beta, lost);
         await ReceiveAsync(Beta, lost);
         Assert.Equal(commitment, (await RowAsync(lost)).Commitment);
+
+        static string[] Restored(InvoiceMember member) => ["--restored", File.ReadAllText(member.PathOf("data/restore.id")).Trim()];
     }
 
     private async Task FoundAsync()

@@ -269,8 +269,6 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
                 entered.View.Number - 1,
                 Label(entered.Leader),
                 entered.View.Number);
-        else if (entered.Reason == EntryReason.Decision)
-            log.Info("operators salvaged the chain: all views up to {0} are skipped", entered.View.Number);
         else if (entered.Reason == EntryReason.Start)
             log.Info("starting in view {0} at height {1}", entered.View.Number, setup.Replica.Status.Committed.Number);
     }
