@@ -78,6 +78,8 @@ wait_for_chain() {
   [ "$setup" = signers ] || eventually curl -fs -m 5 -o /dev/null http://h-0:5000/health
 }
 
+found_chain() { eventually operator pbm "$1:9110" hotstuff found; }
+
 key_of() { echo "$work/production/$1/$holder/replica-${1#h-}.key"; }
 
 restore_id_of() { cat "claims/data-$1/node/replica/restore.id"; }
@@ -122,6 +124,7 @@ add_image program "$repository/samples/Auctions/bin/Release/net10.0"
 hotstuff provision --hosts "$(IFS=, && echo "${pods[*]}")" --days 100 "${options[@]}" > logs/operator
 apply production
 each_pod start_pod
+each_pod found_chain
 wait_for_chain
 write_value first
 run_job h-0

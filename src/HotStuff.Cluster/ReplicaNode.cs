@@ -223,6 +223,8 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     Task<NodeReport> IOperatedNode.ReportAsync(bool withDigest, CancellationToken cancellation) => ReportAsync(withDigest, cancellation);
 
+    void IOperatedNode.Found(Epoch epoch) => _actors.Consensus.Tell(new ReplicaEvent.Founded(epoch));
+
     Task<PeersSnapshot> IOperatedNode.PeersAsync(CancellationToken cancellation) => PeersAsync(cancellation);
 
     IReadOnlyList<BlockDescription> IOperatedNode.Blocks(int most) => Blocks(most);

@@ -6,8 +6,8 @@ internal sealed record ProtocolSetup(
 {
     public ReplicaId Self { get; } = Signer.Replica;
 
-    /// <summary>Whether the replica may sign. Non-validators only follow the state.</summary>
-    public bool IsValidator => Committee.Contains(Self);
+    /// <summary>Whether the replica may sign. Any other replica only follows the state.</summary>
+    public bool IsValidator => Committee.Contains(Self) && !Options.LacksKeys;
 
     /// <summary>The other validators.</summary>
     public IEnumerable<ReplicaId> Peers => Committee.Validators.Where(peer => peer != Self);

@@ -132,6 +132,8 @@ internal sealed class Replica
         Epoch = Committee.Epoch,
         CommittedView = _tree.Root.View,
         IsRemembering = _recovery.IsRunning,
+        IsBlank = _recovery.IsBlank,
+        MayFound = MayFound,
         Floor = _safety.IsBelowFloor ? _safety.Record.Floor : null,
         ClockDifference = _clock.Difference,
         HasAbandonedCommands = Options.Limits.BoundsBlockAge && _tree.HasAbandonedCommands(_safety.HighQc.Block, _pacemaker.View),
@@ -182,6 +184,9 @@ internal sealed class Replica
         : null;
 
     internal bool HasReplacedLock => _safety.HasReplacedLock;
+
+    // Any certificate of this epoch proves that a quorum has run in it.
+    private bool MayFound => _recovery.IsBlank && _safety.HighQc.View == View.Genesis && !_ending.IsCertified;
 
     internal SafetyStep StartFrom(SafetyRecord record) =>
         new SafetyStep.Started(Committee.Epoch, Self, Setup.Rules.Name, [.. Committee.Validators], RecordOutline.Of(record));
@@ -250,6 +255,10 @@ internal sealed class Replica
                 _recoverySteps.Start();
                 _ending.BroadcastShare();
                 _pool.Start();
+                break;
+            case ReplicaEvent.Founded:
+                if (MayFound)
+                    _recoverySteps.Found();
                 break;
             case ReplicaEvent.ProposalReceived received:
                 _algorithm.OnProposal(received.Proposal.Value);

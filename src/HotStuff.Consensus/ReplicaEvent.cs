@@ -14,6 +14,12 @@ internal abstract record ReplicaEvent
         internal override Epoch? InEpoch => null;
     }
 
+    /// <summary>The operator declares that this replica has never run, so that its empty disk has lost nothing.</summary>
+    public sealed record Founded(Epoch Epoch) : ReplicaEvent
+    {
+        internal override Epoch? InEpoch => Epoch;
+    }
+
     /// <summary>A leader proposes.</summary>
     public sealed record ProposalReceived(Verified<Proposal> Proposal) : ReplicaEvent
     {

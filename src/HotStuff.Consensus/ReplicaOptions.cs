@@ -6,6 +6,9 @@ internal sealed record ReplicaOptions
     /// <summary>Agreed limits.</summary>
     public ProtocolLimits Limits { get; init; } = ProtocolLimits.Oldest;
 
+    /// <summary>Whether the signer has other keys than this epoch lists. The replica then only follows the epoch.</summary>
+    public bool LacksKeys { get; init; }
+
     /// <summary>Pacemaker durations.</summary>
     public PacemakerSettings Pacemaker { get; init; } = new();
 
@@ -51,6 +54,9 @@ internal sealed record RecoveredState(SafetyRecord Record, Block LastCommitted, 
     /// Whether the store knows <see cref="Record"/> to be up to date. Otherwise <see cref="PacemakerSettings.RecoveryTimeout"/> applies.
     /// </summary>
     public bool StoppedCleanly { get; init; }
+
+    /// <summary>Whether the replica started without its data, and has not recovered since (<see cref="RecoveryRound.IsBlank"/>).</summary>
+    public bool IsBlank { get; init; }
 
     /// <summary>QC stored with <see cref="LastCommitted"/>, if any. The record may be older.</summary>
     public QuorumCertificate? Certificate { get; init; }
@@ -120,6 +126,12 @@ internal sealed record ProtocolStatus(
 
     /// <summary>Whether recovery is running, which excludes voting.</summary>
     public bool IsRemembering { get; init; }
+
+    /// <inheritdoc cref="RecoveryRound.IsBlank"/>
+    public bool IsBlank { get; init; }
+
+    /// <summary>Whether the replica is blank, and knows of no vote in its epoch, so that it accepts the operator's founding.</summary>
+    public bool MayFound { get; init; }
 
     /// <summary>Peers' clock offset, positive if ahead; null within tolerance. Beyond it, blocks are rejected.</summary>
     public TimeSpan? ClockDifference { get; init; }

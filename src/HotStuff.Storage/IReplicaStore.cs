@@ -96,6 +96,12 @@ internal interface IReplicaStore : ISafetyStore, IBlockStore, IEvidenceStore, ID
     {
     }
 
+    /// <summary>
+    /// Whether the store has replaced one that may be lost, and its replica has not recovered since. Whatever it stores meanwhile, it lacks
+    /// what the replica signed before. A change is as durable as <see cref="Persist"/>.
+    /// </summary>
+    bool IsBlank { get; set; }
+
     /// <summary>Makes all earlier writes as durable as <see cref="Persist"/>.</summary>
     void Flush()
     {

@@ -47,6 +47,8 @@ internal sealed class MemoryStore : IReplicaStore
         }
     }
 
+    public bool IsBlank { get; set; }
+
     public ISnapshotStore Snapshots { get; } = new MemorySnapshots();
 
     public IReadOnlyList<Evidence> Evidence => _evidence.All;

@@ -7,6 +7,8 @@ namespace HotStuff.Storage;
 /// </remarks>
 internal sealed class RocksDbStore : IReplicaStore
 {
+    private static readonly byte[] BlankKey = "blank"u8.ToArray();
+
     private readonly RocksDatabase _database;
     private readonly ChainId _chain;
     private readonly Survives _recordSurvives;
@@ -18,6 +20,7 @@ internal sealed class RocksDbStore : IReplicaStore
     private readonly EvidenceList _evidence = new();
     private ImmutableList<Handover> _handovers = [];
     private bool _isRecordTrusted;
+    private volatile bool _isBlank;
 
     private RocksDbStore(RocksDatabase database, ChainId chain, ProtocolLimits limits, bool flushes)
     {
@@ -25,6 +28,7 @@ internal sealed class RocksDbStore : IReplicaStore
         _chain = chain;
         _recordSurvives = flushes ? Survives.PowerLoss : Survives.Crash;
         _isRecordTrusted = database.WasStoppedCleanly;
+        _isBlank = database.Get(BlankKey, database.Meta) is not null;
         _record = new StoredRecord(database, chain);
         _snapshots = new SnapshotFiles(Path.Combine(database.Path, "snapshots"), chain, flushes);
         _files = new BlockFiles(database);
@@ -46,6 +50,24 @@ internal sealed class RocksDbStore : IReplicaStore
     public Height OldestHeight => _blocks.OldestHeight;
 
     public bool WasStoppedCleanly => _database.WasStoppedCleanly;
+
+    public bool IsBlank
+    {
+        get => _isBlank;
+        set
+        {
+            lock (_writing)
+            {
+                using var batch = _database.NewBatch();
+                if (value)
+                    batch.Put(BlankKey, Array.Empty<byte>(), _database.Meta);
+                else
+                    batch.Delete(BlankKey, _database.Meta);
+                _database.Write(batch, _recordSurvives);
+                _isBlank = value;
+            }
+        }
+    }
 
     public ISnapshotStore Snapshots => _snapshots;
 

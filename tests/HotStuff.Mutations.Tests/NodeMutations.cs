@@ -22,6 +22,20 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             ["nodes: restart"],
             ["NeverStops", "EqualStates"]),
         new(
+            "replicas without data vouch for each other",
+            "src/HotStuff.Consensus/Safety/RecoveryRound.cs",
+            "if (response.KnowsItsVotes)",
+            "if (true)",
+            ["nodes: unmounted disks"],
+            ["OneChain"]),
+        new(
+            "a replica without data trusts the record that it has written meanwhile",
+            "src/HotStuff.Cluster/Epochs/EpochSetup.cs",
+            "IsBlank = store.IsBlank,",
+            "IsBlank = store.LoadRecord() is null,",
+            ["nodes: unmounted disks"],
+            ["OneChain"]),
+        new(
             "the signatures of an epoch that has ended prove a checkpoint",
             [
                 new("src/HotStuff.Crypto/History/ChainHistory.cs", "height >= end.Height &&", "height < Height.Genesis &&"),

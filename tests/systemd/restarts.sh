@@ -26,6 +26,7 @@ terms=(--machine till)
   --out root/home/user/production > logs/provision
 chroot root chown -R user: /home/user
 run 'ln -s production/operator alpha; sudo sh production/alpha.example/install' .
+[ -n "${PROVISIONER:-}" ] || eventually try 'hotstuff pbm hotstuff found'
 eventually is_healthy
 
 restarts_after throws 'status=1/FAILURE'

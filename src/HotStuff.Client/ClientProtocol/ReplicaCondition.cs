@@ -28,4 +28,7 @@ internal enum ReplicaCondition
 
     /// <summary>The state machine does not return from a request.</summary>
     Hung = 20,
+
+    /// <summary>The replica started without its data, and too few of the others have theirs.</summary>
+    Blank = 21,
 }

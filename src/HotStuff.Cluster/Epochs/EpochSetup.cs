@@ -8,6 +8,19 @@ namespace HotStuff.Cluster;
 internal sealed record CurrentEpoch(EpochConfiguration Configuration, MessageVerifier Verifier, IReplicaSigner Signer)
 {
     public Committee Committee => Configuration.Committee;
+
+    /// <summary>Whether the epoch lists other keys for this validator than it has, as when it catches up after a rotation.</summary>
+    public bool LacksKeys { get; } = Signer is IEpochSigner own && Configuration.Find(Signer.Replica) is { } self && !own.HasKeysOf(self);
+
+    /// <summary>Signs the statements of this epoch, or refuses if the keys are wrong. Connections use <see cref="Signer"/>.</summary>
+    public IReplicaSigner StatementSigner => LacksKeys ? new RefusingSigner(Signer.Replica) : Signer;
+
+    private sealed record RefusingSigner(ReplicaId Replica) : IReplicaSigner
+    {
+        public Signature SignShare(ReadOnlySpan<byte> statement) => Signature.None;
+
+        public Signature Sign(ReadOnlySpan<byte> statement) => Signature.None;
+    }
 }
 
 /// <summary>An unverified protocol message from another epoch.</summary>
@@ -61,7 +74,7 @@ internal sealed class EpochFactory(
 #pragma warning disable RS0030 // The replica ignores this epoch's certificates once it knows the end.
         var verifier = MessageVerifier.Create(configuration, chain.End, shares, clients, latestVersion, machine, chain.All);
 #pragma warning restore RS0030
-        var signer = signerIn(configuration);
+        var current = new CurrentEpoch(configuration, verifier, signerIn(configuration));
         var opening = chain.End?.Opening ?? Block.GenesisCertificate(chain.Latest.ChainId);
         // An earlier epoch's record does not apply: nothing has been signed in this epoch yet.
         var record = store.LoadRecord() is { } last && last.Epoch == epoch ? last : null;
@@ -73,6 +86,7 @@ internal sealed class EpochFactory(
             runtime.RandomNumber())
         {
             StoppedCleanly = stoppedCleanly,
+            IsBlank = store.IsBlank,
             Certificate = store.LastCertificate,
             Ancestors = RecoveredState.AncestorsOf(committed, store.Find),
         };
@@ -80,11 +94,12 @@ internal sealed class EpochFactory(
             ?? throw new ConfigurationProblemException($"protocol {configuration.Protocol} is unknown");
         var leaders = LeaderElections.Create(configuration.Leaders, configuration.Committee)
             ?? throw new ConfigurationProblemException($"leader election policy {configuration.Leaders} is unknown");
-        var options = settings.ReplicaOptions(configuration.Limits);
+        var options = settings.ReplicaOptions(configuration.Limits) with { LacksKeys = current.LacksKeys };
         if (!isStart)
             options = options with { Pacemaker = options.Pacemaker with { StartTimeout = TimeSpan.Zero } };
-        var replica = new Replica(configuration.Committee, rules, leaders, new RememberingSigner(signer, shares), options, recovered);
+        var signer = new RememberingSigner(current.StatementSigner, shares);
+        var replica = new Replica(configuration.Committee, rules, leaders, signer, options, recovered);
         replica.SummarizeDrafts(change => NextEpoch.Summarize(change, configuration));
-        return (new CurrentEpoch(configuration, verifier, signer), replica);
+        return (current, replica);
     }
 }

@@ -78,7 +78,8 @@ internal sealed class NodeKeys
         known.Certified?.Latest.IfAfter(known.Current) is { } latest ? SignerIn(latest, known) : Signer;
 
     /// <summary>
-    /// Finds this replica's keys for an epoch: the current ones, or the <c>.next</c> key file here or at the signer process.
+    /// Finds this replica's keys for an epoch: the current ones, or the <c>.next</c> key file here or at the signer process. For a past
+    /// epoch it may return later keys, which then only authenticate connections (<see cref="CurrentEpoch.LacksKeys"/>).
     /// </summary>
     public IReplicaSigner SignerIn(EpochConfiguration configuration, Membership known)
     {
@@ -87,7 +88,7 @@ internal sealed class NodeKeys
             configuration = latest;
         if (configuration.FindNode(_self) is not { } validator || Signer is not IEpochSigner own || own.HasKeysOf(validator))
             return Signer;
-        // With an empty disk the replica starts in a past epoch. Until peers bring it up to date, no replica counts its signatures.
+        // With an empty disk the replica starts in a past epoch, which it only follows.
         if (known.Prepared.IfAfter(configuration)?.Find(_self) is { } later && own.HasKeysOf(later))
             return Signer;
         if (own.Find(configuration, validator, LastOf(own, configuration.Epoch, known)) is { } renewed)

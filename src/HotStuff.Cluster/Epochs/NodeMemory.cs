@@ -17,8 +17,8 @@ internal static class NodeMemory
         Directory.Exists(settings.DataDirectory) && Directory.EnumerateFileSystemEntries(settings.DataDirectory).Any();
 
     /// <summary>
-    /// The genesis from which a node starts. Without data, it has the remembered epochs if the chain is running in them. Otherwise all
-    /// replicas may be starting afresh, and would wait for a state that nobody has.
+    /// The genesis from which a node starts. Without data, it has the remembered epochs if the chain is running in them. Otherwise a
+    /// restore may have given them up, and the node would wait for a state that nobody has.
     /// </summary>
     public static async Task<Genesis> RecallAsync(NodeSettings settings, Genesis genesis, CancellationToken cancellation)
     {

@@ -10,8 +10,8 @@ using HotStuff.Transport;
 namespace HotStuff.Cluster;
 
 /// <summary>
-/// The only interface through which operator commands, the live page and dashboards access a running node. No operation can make the
-/// replica break its signing rules. Thread-safe.
+/// The only interface through which operator commands, the live page and dashboards access a running node. No operation but a false
+/// <see cref="Found"/> can make the replica break its signing rules. Thread-safe.
 /// </summary>
 internal interface IOperatedNode : IManagedNode
 {
@@ -87,6 +87,9 @@ internal interface IOperatedNode : IManagedNode
 
     /// <summary>Times out the current view: the replica complains to the next leaders. A view change still needs a quorum.</summary>
     void GiveUpView();
+
+    /// <summary>Declares that a replica without data has never run. Ignored unless <see cref="ProtocolStatus.MayFound"/>.</summary>
+    void Found(Epoch epoch);
 
     /// <summary>The number of client connections that have ended for this reason.</summary>
     long ClientDisconnects(ClientDisconnect reason);

@@ -59,6 +59,8 @@ internal sealed record Readiness(FormattableString? Problem, ReplicaCondition Co
                 TooFewPeers);
         }
 
+        if (protocol.IsBlank)
+            return new($"it started without data, and too few replicas have theirs: {BlankAdvice.For(protocol.MayFound)}", Blank);
         if (protocol.IsRemembering)
             return new($"it asks the others what it signed before, and votes for nothing until they have answered", Recovering);
         if (protocol.Floor is { } floor)

@@ -41,6 +41,8 @@ internal sealed class ClientPort(NodeSettings settings, Genesis genesis, OpenedN
             Signatures = actors.ClientSignatures,
             Accounts = actors.Accounts,
             ReadIndex = actors.ReadIndex,
+            // Only validators recover, so the store of any other node may stay blank.
+            IsBlank = () => opened.Store.IsBlank && epochs.Now.IsValidator,
             Subscribed = subscriber => actors.Gateway.Tell(subscriber, sender: null),
             Traces = actors.ClientTraces,
             Tls = new ClientTls(epochs.Keys.Certificate, IsRequired: settings.Tls == TlsMode.Required),

@@ -221,7 +221,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         {
             Chain = genesis.ChainId,
             Epoch = current.Committee.Epoch,
-            Signer = current.Signer,
+            Signer = current.StatementSigner,
             Limits = current.Configuration.Limits,
             Accounts = Accounts,
             MaxPendingCommands = settings.Gateway.MaxPendingCommands,
@@ -263,7 +263,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         var props = SnapshotActor.Props(new SnapshotSetup
         {
             Committee = current.Committee,
-            Signer = current.Signer,
+            Signer = current.StatementSigner,
             Verifier = current.Verifier,
             Membership = _epochs.Known,
             Store = _store,
@@ -321,7 +321,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             stateMachine as IProvableState,
             genesis.ChainId,
             current.Committee.Epoch,
-            current.Signer,
+            current.StatementSigner,
             _store.Snapshots,
             _epochs.Known.LimitsIn,
             backend));

@@ -40,6 +40,12 @@ internal class NodeEnvironment(HostRuntime runtime)
         return ReplicaStores.Open(directory, settings.Durability, genesis.ChainId, self, genesis.Limits);
     }
 
+    /// <summary>Consumes the replica's <see cref="FirstStart"/>; false if it has none.</summary>
+    /// <remarks>Keys in a signer process or a pipe have no folder here, so the genesis file's folder counts too.</remarks>
+    public virtual bool TakeFirstStart(NodeSettings settings, Genesis genesis, IReplicaSigner signer) =>
+        (signer is ReplicaSigner own && own.FirstStart.Take())
+        || FirstStart.Beside(settings.GenesisFile, genesis.ChainId, signer.Replica).Take();
+
     /// <summary>Null if the node has no data directory.</summary>
     public virtual MachineFile? OpenMachineFile(NodeSettings settings) =>
         settings.Durability == Durability.Memory ? null : new MachineFile(settings.DataDirectory);

@@ -51,6 +51,7 @@ internal static class NodeStartup
                 : null;
             await epochs.LookAheadAsync(
                 () => PeerDiscovery.AskEpochsAsync(settings, known.Now.RecentGenesis, environment.Runtime, cancellation));
+            NoteFirstStart(store, genesis, environment.TakeFirstStart(settings, genesis, signer));
             var system = StartSystem(environment, settings, genesis, epochs, loggers);
             LogSettings(system, settings, transport);
             var host = settings.Consensus.BindHost ?? epochs.Self.Address.Host;
@@ -75,6 +76,19 @@ internal static class NodeStartup
         && (known.Latest.Limits.ResponseQuota ?? known.Prepared?.Limits.ResponseQuota) is not null
             ? settings with { State = settings.State with { IsOnDisk = true } }
             : settings;
+
+    /// <summary>Tells a new replica's empty store from one that replaces a lost disk, and makes the answer durable.</summary>
+    private static void NoteFirstStart(IReplicaStore store, Genesis genesis, bool isFirstStart)
+    {
+        if (store.LoadRecord() is not null)
+            return;
+        // Only a replica that has recovered stops cleanly.
+        var isBlank = !isFirstStart && !store.WasStoppedCleanly;
+        if (store.IsBlank != isBlank)
+            store.IsBlank = isBlank;
+        if (!isBlank)
+            store.Persist(SafetyRecord.Initial(Block.GenesisCertificate(genesis.ChainId)));
+    }
 
     /// <summary>Records the state machine, unless the data may be another's. Returns the check of such data, if one is possible.</summary>
     private static UnnamedData? NameDirectory(MachineFile? file, IStateMachine machine, ProtocolLimits limits, NodeSettings settings)

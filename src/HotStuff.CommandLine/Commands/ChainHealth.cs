@@ -48,7 +48,7 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
 
     /// <summary>Whether the verdict may improve by itself within seconds.</summary>
     public bool MayImprove => Verdict == ChainVerdict.Halted
-        ? _faults.Exists(fault => fault.Condition is Starting or Recovering)
+        ? _faults.Exists(fault => fault.Condition is Starting or Recovering or Blank)
         : WaitingCount > 0;
 
     private int WaitingCount => _faults.Count(fault => fault.Condition == NoProgress);
@@ -118,7 +118,8 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
     }
 
     // A restore can lose commands, so liars must not be able to recommend one.
-    private string Advice() => IsConfirmed(Hung) ? NamedRequest.Manual
+    private string Advice() => IsConfirmed(Blank) ? Cluster.BlankAdvice.Manual
+        : IsConfirmed(Hung) ? NamedRequest.Manual
         : IsConfirmed(LostVotes) ? "\"Power failure\" in docs/operate/troubleshooting.md"
         : "\"Nothing is committed\" in docs/operate/troubleshooting.md";
 

@@ -42,7 +42,7 @@ internal sealed class DistributedKeygen(ReplicaId replica, CeremonyRounds rounds
         if (File.Exists(KeyFile))
             ReplicaKeyFile.Load(KeyFile, finish.Genesis).Dispose();
         else
-            ReplicaKeyFile.Save(KeyFile, finish.Keys);
+            ReplicaKeyFile.Save(KeyFile, finish.Keys.OfNewReplica());
         finish.Genesis.Save(GenesisFile);
         rounds.End();
         Report(finish.Genesis);

@@ -38,6 +38,7 @@ internal static class FaultWords
         TooFewPeers => "connected to too few replicas",
         SilentPeers => "too many of the connected replicas are silent",
         Recovering => "recovering earlier signatures from the other replicas; if that lasts, start all replicas",
+        Blank => $"started without data, and too few replicas have theirs; {Cluster.BlankAdvice.For(mayFound: true)}",
         LostVotes => "lost votes, and waiting for the others to make progress; keep all replicas running",
         // If more than f clocks are wrong, the replicas with correct clocks report the difference.
         WrongClock => $"the clock differs from those of the others; {SynchronizeClocks}",

@@ -22,7 +22,7 @@ internal sealed class Proposer(
     private View _lastProposedView;
 
     /// <summary>Whether it is this replica's turn.</summary>
-    public bool Leads => leadership.Leader == setup.Self && !HasVotedForRival(pacemaker.View);
+    public bool Leads => setup.IsValidator && leadership.Leader == setup.Self && !HasVotedForRival(pacemaker.View);
 
     /// <summary>
     /// The block to extend, normally that of the highest QC; null if nothing can be proposed now. The parent decides who leads, so every

@@ -14,6 +14,7 @@ internal sealed class Recovery(
     private readonly UInt128? _nonce = recovered.Inquiry;
 
     private readonly bool _wasCleanStop = recovered.StoppedCleanly;
+    private readonly bool _startedBlank = recovered.IsBlank;
 
     // Running recovery, if any.
     private RecoveryRound? _running;
@@ -34,6 +35,9 @@ internal sealed class Recovery(
 
     public bool IsRunning => _running is not null;
 
+    /// <inheritdoc cref="RecoveryRound.IsBlank"/>
+    public bool IsBlank => _running is { IsBlank: true };
+
     /// <summary>Whether the running recovery has enough responses.</summary>
     public bool CanComplete => _running is { IsComplete: true };
 
@@ -42,8 +46,11 @@ internal sealed class Recovery(
     public void Start()
     {
         if (_nonce is { } nonce)
-            StartRound(nonce);
+            StartRound(nonce, _startedBlank);
     }
+
+    /// <inheritdoc cref="RecoveryRound.Found"/>
+    public void Found() => _running!.Found();
 
     public void OnTimer(TimerKind kind)
     {
@@ -79,7 +86,7 @@ internal sealed class Recovery(
     public void Take(Recollection response)
     {
         var lost = safety.Forgotten(response.Held);
-        Latest!.Take(response.Sender, lost);
+        Latest!.Take(response, lost);
         if (_running is null && lost is { } view)
             Restart(view);
     }
@@ -95,6 +102,11 @@ internal sealed class Recovery(
             safety.RaiseFloor(round.HighestLostView);
             outbox.Persist();
             outbox.Add(new Effect.RecordWasOld(safety.Record.Floor));
+        }
+        else if (_startedBlank)
+        {
+            // Without a record, the next start would be blank again.
+            outbox.Persist();
         }
 
         outbox.Add(new Effect.TrustRecord(true));
@@ -137,15 +149,15 @@ internal sealed class Recovery(
         return true;
     }
 
-    private void StartRound(UInt128 nonce)
+    private void StartRound(UInt128 nonce, bool isBlank)
     {
-        if (committee.Size == 1)
+        if (committee.Size == 1 && !isBlank)
         {
             outbox.Add(new Effect.TrustRecord(true));
             return;
         }
 
-        _running = new RecoveryRound(committee, nonce);
+        _running = new RecoveryRound(committee, nonce, isBlank);
         // After a clean shutdown no lost signatures are expected, so wait briefly.
         outbox.StartTimer(TimerKind.Recovery, _wasCleanStop ? settings.ComplaintRetry : settings.RecoveryTimeout);
         RequestMissing();
@@ -158,7 +170,7 @@ internal sealed class Recovery(
             return;
         outbox.Add(new Effect.TrustRecord(false));
         // Restarts share a nonce: it only has to show that a response was made after this start.
-        StartRound(_nonce!.Value + 1);
+        StartRound(_nonce!.Value + 1, isBlank: false);
         _running!.NoteLost(lost);
     }
 

@@ -20,10 +20,16 @@ namespace HotStuff.Consensus;
 /// Complaints continue during recovery, so views still change. Step 3 holds: even a recovering replica persists its certificate of w-2
 /// before complaining about w-1. New complaints hide no lost vote (<see cref="SafetyRules.SignComplaint"/>).
 /// </para>
+/// <para>
+/// A blank replica. Peers that lost their disks too hold no signatures, so their responses would let all begin a second history. Of f+1
+/// peers that know their own votes, one is honest, and has the certificates of the real history.
+/// </para>
 /// </remarks>
-internal sealed class RecoveryRound(Committee committee, UInt128 nonce)
+internal sealed class RecoveryRound(Committee committee, UInt128 nonce, bool isBlank)
 {
     private readonly HashSet<ReplicaId> _answered = [];
+    private readonly HashSet<ReplicaId> _vouching = [];
+    private bool _needsVouching = isBlank;
     private bool _hasExpired;
 
     public UInt128 Nonce => nonce;
@@ -31,18 +37,23 @@ internal sealed class RecoveryRound(Committee committee, UInt128 nonce)
     /// <summary>Highest view of a signature missing from the record, or 0.</summary>
     public View HighestLostView { get; private set; }
 
-    public bool IsComplete => _answered.Count >= Math.Min(Needed, committee.Size - 1);
+    /// <summary>Whether the replica started without its data, and still waits for f+1 peers that know their own votes.</summary>
+    public bool IsBlank => _needsVouching && _vouching.Count < committee.OneHonest;
+
+    public bool IsComplete => !IsBlank && _answered.Count >= Math.Min(Needed, committee.Size - 1);
 
     private int Needed =>
         HighestLostView > View.Genesis ? committee.Quorum
         : _hasExpired ? committee.Quorum - 1
         : committee.Size - 1;
 
-    public bool Awaits(ReplicaId peer) => !_answered.Contains(peer);
+    public bool Awaits(ReplicaId peer) => !(IsBlank ? _vouching : _answered).Contains(peer);
 
-    public void Take(ReplicaId peer, View? lost)
+    public void Take(Recollection response, View? lost)
     {
-        _answered.Add(peer);
+        _answered.Add(response.Sender);
+        if (response.KnowsItsVotes)
+            _vouching.Add(response.Sender);
         if (lost is { } view)
             NoteLost(view);
     }
@@ -53,6 +64,9 @@ internal sealed class RecoveryRound(Committee committee, UInt128 nonce)
         if (view > HighestLostView)
             HighestLostView = view;
     }
+
+    /// <summary>Takes the operator's word that nothing was lost. The responses are still needed, as after any start.</summary>
+    public void Found() => _needsVouching = false;
 
     public void ExpireWait() => _hasExpired = true;
 }

@@ -50,7 +50,8 @@ internal sealed class RecoverySteps(
     public void OnRequest(Inquiry request)
     {
         // A replica that is not a validator has signed nothing in this epoch, so it gets only the highest certificates.
-        if (!setup.Committee.Contains(request.Sender))
+        // A follower must not respond either, because it cannot vouch for the epoch.
+        if (!setup.IsValidator || !setup.Committee.Contains(request.Sender))
         {
             viewChange.SendCertificates(request.Sender);
             return;
@@ -74,6 +75,13 @@ internal sealed class RecoverySteps(
             CompleteRecovery();
         else if (recovery.TryReplaceLostLock(response))
             VoteForLastSeen();
+    }
+
+    public void Found()
+    {
+        recovery.Found();
+        if (recovery.CanComplete)
+            CompleteRecovery();
     }
 
     public void OnTimer(TimerKind kind)

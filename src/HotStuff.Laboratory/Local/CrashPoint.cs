@@ -68,6 +68,8 @@ internal sealed class CrashingStore(IReplicaStore store, CrashPoint crash, Actio
 
     public bool WasStoppedCleanly => store.WasStoppedCleanly;
 
+    public bool IsBlank { get => store.IsBlank; set => store.IsBlank = value; }
+
     public IReadOnlyList<Evidence> Evidence => store.Evidence;
 
     public IReadOnlyList<Handover> Handovers => store.Handovers;

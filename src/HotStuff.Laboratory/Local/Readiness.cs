@@ -38,6 +38,13 @@ internal static class Readiness
             // Replicas that joined later are started by hand, so only the remaining original ones can be expected.
             var left = genesis.Committee.Validators.Count(id => !epoch.Committee.Contains(id));
             var quorum = Math.Min(epoch.Committee.Quorum, genesis.Committee.Quorum - left);
+            if (answers.Count(answer => answer?.Condition == ReplicaCondition.Blank) > epoch.Committee.Size - epoch.Committee.OneHonest)
+            {
+                throw new ProblemException(
+                    "the replicas have run before, but their data is missing: put the data directories back, restore the chain "
+                    + "(docs/operate/restore.md), or delete the cluster's folder to begin a new chain");
+            }
+
             var unready = epoch.Committee.Validators.Where((id, i) => members.Contains(id) && !IsReady(answers[i], quorum)).ToArray();
             var hopeless = unready.Select(problem).OfType<string>().ToList();
             if (hopeless.Count > mayMiss)

@@ -66,6 +66,52 @@ public sealed class RecoveryTests
     }
 
     [Fact]
+    public void A_blank_replica_votes_only_after_f_plus_1_peers_that_know_their_votes_have_responded()
+    {
+        var (replica, _) = Start(3, isBlank: true);
+        replica.Take(_inputs, _inputs.Propose(_inputs.Child(_inputs.Genesis, 1, first: 1)));
+        AnswerOfAll(replica);
+        Expire(replica, TimerKind.Recovery);
+        replica.Take(_inputs, Answer(1, knows: true));
+        replica.Take(_inputs, Answer(1, knows: true));
+        Assert.True(replica.Status.IsBlank);
+        Assert.Equal([0, 2], Inquiries(Expire(replica, TimerKind.Inquiry)));
+
+        Assert.Single(replica.Take(_inputs, Answer(2, knows: true)).Sent<Vote>());
+    }
+
+    [Fact]
+    public void A_founded_replica_recovers_as_after_any_start_and_writes_a_record()
+    {
+        var (replica, _) = Start(3, isBlank: true);
+
+        Assert.Empty(replica.Advance(new ReplicaEvent.Founded(Epoch.Genesis)).OfType<Effect.TrustRecord>());
+
+        Assert.Equal(
+            [typeof(Effect.Persist), typeof(Effect.TrustRecord)],
+            AnswerOfAll(replica).Where(effect => effect is Effect.Persist or Effect.TrustRecord).Select(effect => effect.GetType()));
+    }
+
+    [Fact]
+    public void A_blank_replica_that_has_seen_a_certificate_cannot_be_founded()
+    {
+        var (replica, _) = Start(3, isBlank: true);
+        replica.Take(_inputs, Answer(0, highQc: _inputs.Certify(_inputs.Child(_inputs.Genesis, 1, first: 1)), knows: true));
+
+        replica.Advance(new ReplicaEvent.Founded(Epoch.Genesis));
+
+        Assert.Equal((true, false), (replica.Status.IsBlank, replica.Status.MayFound));
+    }
+
+    [Fact]
+    public void A_validator_without_the_keys_of_its_epoch_vouches_for_nobody()
+    {
+        var replica = _inputs.Started(3, new ReplicaOptions { LacksKeys = true });
+
+        Assert.Empty(replica.Take(_inputs, new Inquiry(new ReplicaId(0), Number)).Sent<Recollection>());
+    }
+
+    [Fact]
     public void After_a_clean_stop_the_recovery_timeout_is_short()
     {
         var (_, started) = Start(3, stoppedCleanly: true);
@@ -304,9 +350,9 @@ public sealed class RecoveryTests
     private static int[] Inquiries(ImmutableArray<Effect> effects) =>
         [.. effects.OfType<Effect.Send>().Where(send => send.Message is Inquiry).Select(send => send.To.Index)];
 
-    private (Replica Replica, ImmutableArray<Effect> Effects) Start(int index, bool stoppedCleanly = false)
+    private (Replica Replica, ImmutableArray<Effect> Effects) Start(int index, bool stoppedCleanly = false, bool isBlank = false)
     {
-        var recovered = RecoveredState.Fresh(_inputs.Committee.Chain) with { Inquiry = Number, StoppedCleanly = stoppedCleanly };
+        var recovered = RecoveredState.Fresh(_inputs.Committee.Chain) with { Inquiry = Number, StoppedCleanly = stoppedCleanly, IsBlank = isBlank };
         var replica = _inputs.Replica(index, recovered: recovered);
         return (replica, replica.Advance(new ReplicaEvent.Started()));
     }

@@ -28,6 +28,7 @@ internal static class NodeHunts
     public static IReadOnlyDictionary<string, Action> Searches { get; } = Faults
         .Select(faults => KeyValuePair.Create<string, Action>($"nodes: {faults}", () => Search(faults)))
         .Append(new("nodes: busy", () => Search("none", Busy)))
+        .Append(new("nodes: unmounted disks", () => Search("none", script: UnmountedDisks.RunAsync)))
         .Concat(Members).Append(new(MembershipMutants.Hunt, MembershipMutants.RunTests)).ToDictionary(StringComparer.Ordinal);
 
     // Some command then arrives while timers are overdue.
@@ -55,11 +56,11 @@ internal static class NodeHunts
         }
     }
 
-    private static void Search(string faults, Func<NodePlan, NodePlan>? adjust = null)
+    private static void Search(string faults, Func<NodePlan, NodePlan>? adjust = null, Func<NodeWorld, Task>? script = null)
     {
         // These faults are mild, so the unmodified code recovers at once, and waiting for minutes would only take time.
         var spec = new NodeSpec { Faults = faults.Split(','), RecoveryBound = TimeSpan.FromSeconds(20) };
-        spec = spec with { Adjust = adjust ?? spec.Adjust };
+        spec = spec with { Adjust = adjust ?? spec.Adjust, Script = script };
         foreach (var seed in Enumerable.Range(1, Seeds).FromFirstSeed(seed => seed))
         {
             if (NodeWorld.Run(seed, spec).Violation is { } violation)

@@ -8,6 +8,10 @@ namespace HotStuff.NodeSimulation.Tests;
 public sealed class LifeCycleTests
 {
     [Fact]
+    public void Replicas_that_all_start_without_their_disks_commit_nothing_until_the_disks_are_back() =>
+        (Scenario.Of() with { Script = UnmountedDisks.RunAsync }).HoldsWith("starts without disks");
+
+    [Fact]
     public void A_chain_is_restored_twice_with_a_move_in_between()
     {
         var spec = Scenario.Of(Tactics.None, LifeEvent.Disaster, LifeEvent.Move, LifeEvent.Disaster);

@@ -10,7 +10,7 @@ public sealed class CommandCatalogTests
     [InlineData("clustr show", "'clustr' is not a command; allowed: actor, cluster, epoch, hotstuff, inspect, log, remote")]
     [InlineData("actor", "'actor' needs a command; allowed: hierarchy, count, system, alive")]
     [InlineData("cluster shew", "'cluster shew' is not a command; allowed after 'cluster' are show, status, leave, down, down-unreachable, join, tail")]
-    [InlineData("hotstuff timeout", "'hotstuff timeout' is not a command; allowed after 'hotstuff' are status, view, leader, peers, epoch, blocks, mempool, timeout now, pause, resume, kill, evidence")]
+    [InlineData("hotstuff timeout", "'hotstuff timeout' is not a command; allowed after 'hotstuff' are status, view, leader, peers, epoch, blocks, mempool, timeout now, pause, resume, found, kill, evidence")]
     [InlineData("cluster down", "'cluster down' needs -a ADDRESS")]
     [InlineData("cluster down -a", "-a needs its ADDRESS")]
     [InlineData("cluster show -a x", "'-a' is not an argument of 'cluster show'; it takes none")]

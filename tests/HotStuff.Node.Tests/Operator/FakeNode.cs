@@ -143,6 +143,8 @@ internal sealed class FakeNode : IEpochNode, IEpochReplicas, IAsyncDisposable
         _done.Add("resume");
     }
 
+    public void Found(Epoch epoch) => _done.Add("found");
+
     public void GiveUpView() => _done.Add("give up view");
 
     public bool JoinOps()

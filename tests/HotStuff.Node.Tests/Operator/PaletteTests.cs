@@ -76,6 +76,22 @@ public sealed class PaletteTests : PaletteTest
     }
 
     [Fact]
+    public async Task Only_a_replica_without_data_that_knows_of_no_vote_founds_a_chain()
+    {
+        var protocol = new Consensus.ProtocolStatus(default, default, default, default, default, 0, 0, 0, 0);
+        Node.Report = Node.Report! with { Protocol = protocol };
+        Assert.Equal(["r1 needs no founding"], await LinesAsync("hotstuff found"));
+        Node.Report = Node.Report with { Protocol = protocol with { IsBlank = true } };
+        Assert.StartsWith("the chain has run before", await ProblemAsync("hotstuff found"), StringComparison.Ordinal);
+        Assert.Empty(Node.Done);
+
+        Node.Report = Node.Report with { Protocol = protocol with { IsBlank = true, MayFound = true } };
+        await LinesAsync("hotstuff found");
+
+        Assert.Equal(["found"], Node.Done);
+    }
+
+    [Fact]
     public async Task The_replica_can_be_paused_once_and_resumed_once()
     {
         Assert.Equal("r1 is not paused", await ProblemAsync("hotstuff resume"));

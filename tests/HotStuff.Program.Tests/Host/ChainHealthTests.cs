@@ -57,6 +57,7 @@ public sealed class ChainHealthTests
     [InlineData((int)WrongClock, "either side may be wrong, so synchronize all clocks")]
     [InlineData((int)Stalled, "check the network and all clocks")]
     [InlineData((int)Recovering, "start all replicas")]
+    [InlineData((int)Blank, "halted: see \"A replica has no data\"")]
     [InlineData((int)LostVotes, "see \"Power failure\"")]
     public void A_halt_is_reported_with_the_next_step(int condition, string step)
     {

@@ -7,6 +7,7 @@ public sealed class InstallScriptTests : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
     private string _isActive = "true";
+    private string? _target;
 
     private string Home => _directory.File("out/a");
 
@@ -52,10 +53,23 @@ public sealed class InstallScriptTests : IDisposable
         Assert.Equal($"install: {_directory.Path} is missing or not mounted\n", await InstallAsync(restore: "true"));
     }
 
+    [PlatformFact(Needs.Unix)]
+    public async Task A_members_first_start_moves_from_its_key_to_the_machine_and_leaves_no_copy()
+    {
+        (await InProcess.RunAsync("keygen", "--replicas", "1", "--hosts", "a", "--open", "--out", _directory.Path)).Succeeded();
+        string[] chain = ["--genesis", _directory.File("genesis.json"), "--key", _directory.File("replica-0.key")];
+        (await InProcess.RunAsync(["provision", .. chain, "--signers", "--out", _directory.File("out")])).Succeeded();
+        _target = _directory.File("machine");
+
+        await InstallAsync(restore: "true");
+
+        Assert.Equal([$"{_target}/node/replica-0.key.first-start"], Directory.GetFiles(_directory.Path, "*.first-start", SearchOption.AllDirectories));
+    }
+
     private async Task<string> InstallAsync(string restore, params string[] arguments)
     {
         var script = (await File.ReadAllTextAsync($"{Home}/install"))
-            .Replace(SystemdFiles.Home, Home, StringComparison.Ordinal)
+            .Replace(SystemdFiles.Home, _target ?? Home, StringComparison.Ordinal)
             .Replace("/usr/local/bin/hotstuff", "/bin/sh", StringComparison.Ordinal)
             .Replace("/etc/systemd/system", _directory.Path, StringComparison.Ordinal);
         var system = $$"""

@@ -34,6 +34,19 @@ public sealed class ProvisionTests : IDisposable
             file => Assert.DoesNotMatch("(?m): (no|on|null|y)$", File.ReadAllText(file)));
     }
 
+    [PlatformTheory(Needs.Ecdsa)]
+    [InlineData("--hosts a,b,c,d", 0)]
+    [InlineData("--hosts a,b,c,d --signers", 0)]
+    [InlineData("--hosts a,b,c,d --kubernetes", 0)]
+    [InlineData("--hosts 127.0.0.1,127.0.0.2 --signers", 2)]
+    public async Task Folders_that_are_copied_to_their_machines_cannot_found_the_chain(string options, int marks)
+    {
+        var output = (await InProcess.RunAsync(["provision", .. options.Split(' '), "--out", Out])).Succeeded();
+
+        Assert.Equal(marks, Directory.GetFiles(Out, "*.first-start", SearchOption.AllDirectories).Length);
+        Assert.Equal(marks == 0, output.Contains("hotstuff found", StringComparison.Ordinal));
+    }
+
     [PlatformFact(Needs.Ecdsa)]
     public async Task Services_are_put_into_the_one_namespace_of_their_hosts()
     {

@@ -88,6 +88,9 @@ internal sealed record ClientListenerOptions
     /// <summary>Null if the handler serves no linearizable queries.</summary>
     internal PublishedReadIndex? ReadIndex { get; init; }
 
+    /// <summary>Whether the replica's state may be empty only because its disk was lost. It then answers no query.</summary>
+    internal Func<bool> IsBlank { get; init; } = () => false;
+
     internal ClientTls? Tls { get; init; }
 
     internal NodeAddresses? Addresses { get; init; }

@@ -29,6 +29,8 @@ internal sealed class RequestDispatcher(
     // A low limit on epoch proposals suffices, because operators propose epochs rarely.
     private const int MaxProposals = 16;
 
+    private static readonly Height Unreachable = new(long.MaxValue);
+
     private BackupAccess? _backups;
     private bool _hasSession;
     private long _requests;
@@ -182,14 +184,14 @@ internal sealed class RequestDispatcher(
         else if (!request.LatestNonce.IsEmpty)
             OnLatestQuery(request);
         else
-            handler.Queried(connection, id, query, options.Clients.MinHeightOf(request));
+            handler.Queried(connection, id, query, options.IsBlank() ? Unreachable : options.Clients.MinHeightOf(request));
         return null;
     }
 
     private void OnLatestQuery(QueryRequest request)
     {
         // A replica without an index is behind whatever it has executed.
-        var index = options.ReadIndex?.Value ?? new ReadIndex(Epoch.Genesis, new Height(long.MaxValue));
+        var index = options.ReadIndex?.Value ?? new ReadIndex(Epoch.Genesis, Unreachable);
         var digest = ConnectionStatements.LatestQuery(index.Epoch, Client, request.LatestNonce, request.Query);
         handler.QueriedLatest(connection, (long)request.Id, request.Query.Memory, index.Height, digest);
     }

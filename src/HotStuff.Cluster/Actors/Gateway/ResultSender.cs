@@ -30,7 +30,7 @@ internal sealed class ResultSender(SigningScope scope, ChainFormat format, IRepl
         Epoch = next.Committee.Epoch;
         _scope = next.Committee.Scope;
         _format = next.Configuration.Limits.Format;
-        _signer = next.Signer;
+        _signer = next.StatementSigner;
     }
 
     public void Send(List<BatchResults> results, List<ClientConnection> recipients)

@@ -57,7 +57,7 @@ internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
                 ReadEntries();
                 break;
             case CurrentEpoch current:
-                _setup = _setup with { Epoch = current.Configuration.Epoch, Signer = current.Signer };
+                _setup = _setup with { Epoch = current.Configuration.Epoch, Signer = current.StatementSigner };
                 break;
             default:
                 Unhandled(message);

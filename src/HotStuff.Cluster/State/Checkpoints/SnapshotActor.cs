@@ -76,7 +76,7 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
                 OnCertificate(certificate.Value);
                 break;
             case CurrentEpoch current:
-                _setup = _setup with { Committee = current.Configuration.Committee, Signer = current.Signer, Verifier = current.Verifier };
+                _setup = _setup with { Committee = current.Committee, Signer = current.StatementSigner, Verifier = current.Verifier };
                 _shares = new CheckpointShares(_setup.Committee.Quorum);
                 _own = null;
                 break;
@@ -123,7 +123,7 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
     /// <summary>Signatures of an ended epoch may be of another history, and must not discard the state.</summary>
     private bool Counts(Epoch epoch) => _setup.Membership.Now.History.EndOf(epoch) is null;
 
-    /// <summary>Null if the signer has already signed a conflicting snapshot.</summary>
+    /// <summary>Null if the signer has already signed a conflicting snapshot, or lacks the epoch's keys.</summary>
     private CheckpointShare? Sign(SnapshotManifest manifest)
     {
         var statement = new CheckpointStatement(_setup.Committee.Epoch, manifest.Height, manifest.Block, manifest.Digest);

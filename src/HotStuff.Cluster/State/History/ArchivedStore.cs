@@ -55,6 +55,8 @@ internal sealed class ArchivedStore : IReplicaStore
 
     public bool WasStoppedCleanly => _store.WasStoppedCleanly;
 
+    public bool IsBlank { get => _store.IsBlank; set => _store.IsBlank = value; }
+
     public ISnapshotStore Snapshots => _store.Snapshots;
 
     /// <summary>Copies some blocks to the archive, and returns whether more can be copied at once.</summary>

@@ -87,7 +87,7 @@ internal sealed class DistributedEpochKeys
         if (File.Exists(_keyFile))
             ReplicaKeyFile.Load(_keyFile, finish.Next.Configuration).Dispose();
         else
-            ReplicaKeyFile.Save(_keyFile, finish.Keys);
+            ReplicaKeyFile.Save(_keyFile, _currentKeyFile is null ? finish.Keys.OfNewReplica() : finish.Keys);
         // If the file is shared, other operators may already have completed and approved it.
         if (EpochPlan.Load(_file) is not null)
             finish.Next.Save(_file);

@@ -44,7 +44,7 @@ internal sealed class MemberCeremony(string file, ChainOffer offer, Validator se
     private ChainOffer End(ChainOffer complete, ReplicaKeys keys, string keyFile, Action save)
     {
         if (!File.Exists(keyFile))
-            ReplicaKeyFile.Save(keyFile, keys);
+            ReplicaKeyFile.Save(keyFile, keys.OfNewReplica());
         else if (!ReplicaKeyFile.Read(keyFile, keys.Chain, CeremonyTerms.Signatures).ShareSecret.AsSpan().SequenceEqual(keys.ShareSecret))
             throw ProblemException.Usage($"{keyFile} has other keys, which are never overwritten; move it away and run the command again");
 

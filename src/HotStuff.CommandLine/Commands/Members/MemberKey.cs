@@ -71,13 +71,14 @@ internal sealed class MemberKey
             if (!File.Exists(path))
             {
                 var suite = SignatureSuites.Get(terms.Signatures);
-                ReplicaKeyFile.Save(path, new ReplicaKeys(terms.ChainId, suite, validator.Replica, _identity, _share));
+                ReplicaKeyFile.Save(path, new ReplicaKeys(terms.ChainId, suite, validator.Replica, _identity, _share).OfNewReplica());
             }
         }
         else if (!File.Exists(path) && terms.Observers.Contains(validator))
         {
             var suite = SignatureSuites.Get(terms.Signatures);
-            ReplicaKeyFile.Save(path, ReplicaKeys.CreateOutsideGroup(terms.ChainId, suite, validator.Replica, IdentitySecret));
+            var keys = ReplicaKeys.CreateOutsideGroup(terms.ChainId, suite, validator.Replica, IdentitySecret);
+            ReplicaKeyFile.Save(path, keys.OfNewReplica());
         }
         else if (!File.Exists(path))
         {

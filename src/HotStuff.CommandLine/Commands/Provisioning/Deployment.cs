@@ -19,6 +19,13 @@ internal sealed record Deployment(
     // Request identifiers belong to a grant's name. With one name, a retry is recognized whichever of the operator's programs gets it.
     private const string ProgramClient = "service";
 
+    /// <summary>
+    /// Whether the folder is started or installed where it is written, which consumes a <see cref="FirstStart"/>. A Secret, or a folder
+    /// that is copied to its machine, would keep the mark for the day on which the disks are lost.
+    /// </summary>
+    private bool IsUsedInPlace => !IsKubernetes
+        && Machines[0].Machine is var machine && (machine.IsIndependent || HostNames.IsLoopback(machine.Validator.Address.Host));
+
     /// <summary>Writes into a directory that has the folder <see cref="Operator"/>. Without an authority, no client gets a grant.</summary>
     public void Write(string directory, ClientKey? authority)
     {
@@ -37,8 +44,11 @@ internal sealed record Deployment(
 
         foreach (var (machine, keys) in Machines)
         {
+            var isFirstStart = keys.FirstStart.Take();
             machine.Write(directory, keys, issuer, Days, httpToken);
             var node = Path.Combine(directory, machine.Name, ReplicaMachine.Node);
+            if (isFirstStart && IsUsedInPlace)
+                keys.FirstStart.PutBeside(Path.Combine(node, "genesis.json"));
             if (machine.Program is not null)
             {
                 machine.WriteProgramSettings(node, hasGrant: authority is not null);
@@ -80,6 +90,12 @@ internal sealed record Deployment(
         if (!Genesis.Moves.IsEmpty)
             Console.Out.WriteLine("if the chain was lost, restore it first: docs/deploy/production.md, \"Restore on new machines\"");
         Console.Out.WriteLine($"next{where}:\n  {string.Join("\n  ", next)}");
+        if (IsUsedInPlace)
+            return;
+        var address = machine.Validator.Address;
+        Console.Out.WriteLine(
+            "then, only if the chain is new, once for each replica:\n"
+            + $"  hotstuff pbm --dir {quoted}/{Operator} {address.At(address.Ports.Command)} hotstuff found");
     }
 
     /// <summary>Shell commands that start a replica: as services, or in a local terminal.</summary>

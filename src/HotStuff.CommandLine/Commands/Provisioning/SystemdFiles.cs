@@ -124,6 +124,8 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
 
     private static string NodeUser => UnitOf(ReplicaMachine.Node);
 
+    private string FirstStartFile => $"{ReplicaMachine.Node}/{FirstStart.FileNameOf(machine.Validator.Replica)}";
+
     private IEnumerable<string> Timers => machine.BackupVolume is null ? [] : [$"{BackupUnit}.timer"];
 
     private IEnumerable<string> Volumes => new[] { machine.ArchiveVolume, machine.BackupVolume }.OfType<string>();
@@ -151,6 +153,8 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
           if [ -e {Home}/node ]; then echo "install: {Home} has a replica already: run {Home}/install $*" >&2; exit 1; fi
           mkdir -p {Home}
           cp -R ./* {Home}
+          # This folder may be installed again after a loss, and must not begin a second history then.
+          rm -f {FirstStartFile} || rm -f {Home}/{FirstStartFile}
           cd {Home}
         fi
         chmod 755 .

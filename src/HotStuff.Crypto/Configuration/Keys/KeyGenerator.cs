@@ -6,6 +6,7 @@ namespace HotStuff.Crypto;
 public static class KeyGenerator
 {
     /// <summary>Generates the genesis and all keys of a new chain, as <c>hotstuff keygen</c> does.</summary>
+    /// <remarks>Each replica may begin at the genesis block once: at its first start with these keys, or with their saved file.</remarks>
     /// <param name="chain">The chain's name.</param>
     /// <param name="replicas">The number of validators, 1 to <see cref="Committee.MaxSize"/>.</param>
     /// <param name="options">The protocol, signatures and limits; null means <see cref="ChainOptions.Default"/>.</param>
@@ -58,7 +59,7 @@ public static class KeyGenerator
         var terms = new EpochTerms(chain, protocol, leaders, signatures, limits, [.. validators], [.. shares.Commitments]);
         var genesis = new Genesis("genesis", terms with { StateMachineVersion = options.StateMachineVersion });
         var keys = identities
-            .Select((identity, i) => new ReplicaKeys(genesis.ChainId, suite, new ReplicaId(i), identity, shares.Secrets[i]))
+            .Select((identity, i) => new ReplicaKeys(genesis.ChainId, suite, new ReplicaId(i), identity, shares.Secrets[i]).OfNewReplica())
             .ToArray();
         return (genesis, keys);
     }

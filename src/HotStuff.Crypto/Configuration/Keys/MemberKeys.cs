@@ -27,14 +27,14 @@ internal sealed record MemberKeys(
         var suite = SignatureSuites.Get(current.Signatures);
         if (!suite.HasCommitments)
         {
-            var made = renewed.Select(one => ReplicaKeys.Generate(current.ChainId, suite, one.Replica, token)).ToList();
+            var made = renewed.Select(one => Marked(ReplicaKeys.Generate(current.ChainId, suite, one.Replica, token))).ToList();
             return new MemberKeys([.. staying, .. made.Zip(renewed, (keys, one) => keys.Describe(one.Address))], null, made, []);
         }
 
         ReplicaId[] members = [.. staying.Select(validator => validator.Replica).Concat(renewed.Select(one => one.Replica)).Order()];
         var group = suite.GenerateKeys(
             members.Length, new Committee(default, Epoch.Genesis, members.Length).Quorum, RandomNumberGenerator.GetBytes);
-        var keys = renewed.Select(one => MakeKeys(one.Replica)).ToList();
+        var keys = renewed.Select(one => Marked(MakeKeys(one.Replica))).ToList();
         return new MemberKeys(
             [
                 .. staying.Select(validator => validator with { ShareKey = group.ShareKeys[Of(validator.Replica)] }),
@@ -43,6 +43,8 @@ internal sealed record MemberKeys(
             group.Commitments,
             keys,
             [.. staying.Select(validator => new ShareSecret(current.ChainId, validator.Replica, group.Secrets[Of(validator.Replica)]))]);
+
+        ReplicaKeys Marked(ReplicaKeys made) => current.FindNode(made.Replica) is null ? made.OfNewReplica() : made;
 
         int Of(ReplicaId replica) => Array.IndexOf(members, replica);
 

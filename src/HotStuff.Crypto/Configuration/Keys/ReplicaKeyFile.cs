@@ -17,16 +17,24 @@ public static class ReplicaKeyFile
 
     private const int MaxFileBytes = 16 * 1024;
 
-    /// <summary>Writes a new key file.</summary>
+    /// <summary>
+    /// Writes a new key file. If the replica has never run, the file <c>replica-N.key.first-start</c> in the same folder says so, until the
+    /// replica's first start deletes it.
+    /// </summary>
     /// <exception cref="ConfigurationProblemException">The file exists or is unwritable.</exception>
-    public static void Save(string path, ReplicaKeys keys) => ConfigurationFile.CreateSecret(path, GenesisFile.ToBytes(new JsonObject
+    public static void Save(string path, ReplicaKeys keys)
     {
-        ["version"] = FileVersion,
-        ["chainId"] = keys.Chain.Hash.ToString(),
-        ["replica"] = keys.Replica.Index,
-        ["identitySecret"] = keys.Identity.Encode(),
-        ["shareSecret"] = keys.Share.Encode(),
-    }));
+        ConfigurationFile.CreateSecret(path, GenesisFile.ToBytes(new JsonObject
+        {
+            ["version"] = FileVersion,
+            ["chainId"] = keys.Chain.Hash.ToString(),
+            ["replica"] = keys.Replica.Index,
+            ["identitySecret"] = keys.Identity.Encode(),
+            ["shareSecret"] = keys.Share.Encode(),
+        }));
+        if (keys.FirstStart.Take())
+            keys.FirstStart.PutBeside(path);
+    }
 
     /// <summary>Loads the keys of a genesis validator.</summary>
     /// <exception cref="ConfigurationProblemException">
@@ -78,7 +86,10 @@ public static class ReplicaKeyFile
             SignatureSuites.Get(signatures),
             replica,
             StoredKey.Read(fields, "identitySecret", hsm),
-            StoredKey.Read(fields, "shareSecret", hsm));
+            StoredKey.Read(fields, "shareSecret", hsm))
+        {
+            FirstStart = FirstStart.Beside(path, expected, replica),
+        };
         fields.NoOthers();
         return (fields, keys);
     }

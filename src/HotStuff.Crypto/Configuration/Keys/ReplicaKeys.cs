@@ -18,6 +18,7 @@ public sealed class ReplicaKeys
         Replica = replica;
         Identity = identity;
         Share = share;
+        FirstStart = new FirstStart(chain, replica);
         if (IsInHsm)
             RequireHsmSupport(suite);
     }
@@ -31,6 +32,8 @@ public sealed class ReplicaKeys
     internal StoredKey Identity { get; }
 
     internal StoredKey Share { get; }
+
+    internal FirstStart FirstStart { get; init; }
 
     internal bool IsInHsm => Identity is HsmKey || Share is HsmKey;
 
@@ -52,7 +55,8 @@ public sealed class ReplicaKeys
         Identity.Open(),
         (Share as HsmKey)?.OpenAsShare() ?? _suite.ImportShare(ShareSecret)
             ?? throw new ConfigurationProblemException($"the share secret of {Replica} is not a valid {_suite.Name} key"),
-        [.. new[] { Identity, Share }.OfType<HsmKey>()]);
+        [.. new[] { Identity, Share }.OfType<HsmKey>()],
+        FirstStart);
 
     /// <summary>Names the owner, without secrets.</summary>
     public override string ToString() => $"keys of {Replica} on {Chain}";
@@ -83,6 +87,9 @@ public sealed class ReplicaKeys
         using var signer = CreateSigner();
         return signer.HasKeysOf(validator);
     }
+
+    /// <summary>The same keys, as those of a replica that has never run.</summary>
+    internal ReplicaKeys OfNewReplica() => new(Chain, _suite, Replica, Identity, Share) { FirstStart = FirstStart.New(Chain, Replica) };
 
     internal ReplicaKeys WithShare(byte[] shareSecret) => new(Chain, _suite, Replica, IdentitySecret, shareSecret);
 }

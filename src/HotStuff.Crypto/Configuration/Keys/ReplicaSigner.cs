@@ -9,12 +9,13 @@ public sealed class ReplicaSigner : IReplicaSigner, IDisposable
     private readonly IShareSigner _share;
     private readonly HsmKey[] _inHsm;
 
-    internal ReplicaSigner(ReplicaId replica, ISigningKey identity, IShareSigner share, HsmKey[] inHsm)
+    internal ReplicaSigner(ReplicaId replica, ISigningKey identity, IShareSigner share, HsmKey[] inHsm, FirstStart firstStart)
     {
         Replica = replica;
         _identity = identity;
         _share = share;
         _inHsm = inHsm;
+        FirstStart = firstStart;
     }
 
     /// <inheritdoc/>
@@ -25,6 +26,8 @@ public sealed class ReplicaSigner : IReplicaSigner, IDisposable
 
     /// <summary>The public share key, as in the genesis file.</summary>
     public string ShareKey => _share.ShareKey;
+
+    internal FirstStart FirstStart { get; }
 
     internal bool IsInHsm => _inHsm.Length > 0;
 

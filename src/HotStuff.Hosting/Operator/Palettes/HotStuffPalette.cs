@@ -1,4 +1,5 @@
 using HotStuff.Client;
+using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using static HotStuff.Operator.OperatorPalettes;
@@ -29,6 +30,7 @@ internal sealed class HotStuffPalette : ICommandPalette
         Command("timeout now", "Expires the replica's view timer immediately", TimeoutNow) with { Changes = true },
         Command("pause", "Takes the replica out of consensus, as if it were disconnected", Pause) with { Changes = true },
         Command("resume", "Lets a paused replica take part again", Resume) with { Changes = true },
+        Command("found", "Begins a new chain on a replica without data. Never use it after a loss", Found) with { Changes = true },
         ProcessPalette.Kill,
         Command("evidence", "Lists the evidence of replicas that signed conflicting messages", ShowEvidence),
     ];
@@ -193,6 +195,20 @@ internal sealed class HotStuffPalette : ICommandPalette
         return CommandResult.Line(
             $"{context.Node.Self} gives up view {status.View.Number} of leader {context.Node.Owners.Label(status.Leader)}; "
             + "the others follow when a quorum does the same");
+    }
+
+    private static async Task<CommandAnswer> Found(OperatorContext context, CommandArguments arguments, CancellationToken cancellation)
+    {
+        var self = context.Node.Self;
+        var protocol = (await context.Node.ReportAsync(withDigest: false, cancellation)).Protocol
+            ?? throw new CommandProblemException($"{self} is still starting; try again");
+        // This is no error, because the first founders bring in the others.
+        if (!protocol.IsBlank)
+            return CommandResult.Line($"{self} needs no founding");
+        if (!protocol.MayFound)
+            throw new CommandProblemException($"the chain has run before, so {self} cannot found it: {BlankAdvice.For(mayFound: false)}");
+        context.Node.Found(protocol.Epoch);
+        return CommandResult.Line($"{self} founds the chain, which begins when a quorum runs and f+1 replicas have founded it");
     }
 
     private static CommandResult Pause(OperatorContext context)

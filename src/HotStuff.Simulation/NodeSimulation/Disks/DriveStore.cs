@@ -31,6 +31,8 @@ internal sealed class DriveStore : IReplicaStore
 
     public bool WasStoppedCleanly { get; }
 
+    public bool IsBlank { get => _drive.Blocks.IsBlank; set => Write(store => store.IsBlank = value, syncs: true); }
+
     public Height CommittedHeight => Blocks.CommittedHeight;
 
     public Height OldestHeight => Blocks.OldestHeight;

@@ -3,6 +3,7 @@ using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Event;
 using HotStuff.Cluster;
+using HotStuff.Configuration;
 using HotStuff.Network;
 using HotStuff.StateMachine;
 using HotStuff.StateStore;
@@ -35,6 +36,8 @@ internal sealed class SimulatedEnvironment(SimulatedProcess process, Drive drive
     /// <summary>The epoch in which this replica joins; null for a founder.</summary>
     public NextEpoch? Joins { get; init; }
 
+    public required FirstStart FirstStart { get; init; }
+
     public bool HasChangedRules { get; init; }
 
     public required Action<LogEvent> Logged { get; init; }
@@ -46,6 +49,8 @@ internal sealed class SimulatedEnvironment(SimulatedProcess process, Drive drive
     public override NextEpoch? LoadNextEpoch(NodeSettings settings) => Joins;
 
     public override IReplicaStore OpenStore(NodeSettings settings, Genesis genesis, ReplicaId self) => store;
+
+    public override bool TakeFirstStart(NodeSettings settings, Genesis genesis, IReplicaSigner signer) => FirstStart.Take();
 
     public override MachineFile? OpenMachineFile(NodeSettings settings) => null;
 

@@ -166,6 +166,7 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
         var environment = new SimulatedEnvironment(process, Drive, store)
         {
             HasChangedRules = _changedRules is not null,
+            FirstStart = firstKeys.FirstStart,
             Joins = Joins,
             Logged = entry => OnLog(process, entry),
             Archive = (opened, epochs) => world.Archives?.Of(this).Open(opened, epochs),

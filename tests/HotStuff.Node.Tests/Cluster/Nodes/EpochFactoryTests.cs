@@ -1,4 +1,5 @@
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;
@@ -28,5 +29,29 @@ public sealed class EpochFactoryTests
 
         var started = effects.OfType<Effect.StartTimer>().Single(effect => effect.Timer.Kind == TimerKind.View);
         Assert.Equal(milliseconds, started.After.TotalMilliseconds);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_validator_signs_in_an_epoch_only_with_the_keys_that_it_lists(bool hasKeys)
+    {
+        var (genesis, keys) = KeyGenerator.Create("rotated", 1);
+        var own = hasKeys ? keys[0] : ReplicaKeys.Create(EpochConfiguration.Of(genesis), new ReplicaId(0));
+        using var signer = new KeyFileSigner(own.CreateSigner(), "replica.key", (_, _) => { });
+        var factory = new EpochFactory(
+            NodeSettings.From(NodeConfiguration.Reference),
+            new MemoryStore(genesis.ChainId),
+            new KnownEpochs(genesis, []),
+            _ => signer,
+            clients: null,
+            latestVersion: 1,
+            HostRuntime.Default);
+
+        var (current, replica) = factory.Create(Epoch.Genesis, stoppedCleanly: true, isStart: true);
+
+        Assert.Equal(hasKeys, replica.IsValidator);
+        Assert.Equal(hasKeys, current.StatementSigner.SignShare([1]) != Signature.None);
+        Assert.Equal(hasKeys, current.StatementSigner.Sign([1]) != Signature.None);
     }
 }

@@ -12,9 +12,9 @@ internal sealed class TestNodes : IAsyncDisposable
     private readonly PortPlan _ports;
     private readonly Dictionary<int, ReplicaNode> _nodes = [];
 
-    public TestNodes(int replicas, ProtocolLimits? limits = null, bool signedCommands = true, string signatures = "ed25519")
+    public TestNodes(int replicas, ProtocolLimits? limits = null, bool signedCommands = true, string signatures = "ed25519", int? ports = null)
     {
-        _ports = PortPlan.From(FreePorts.BasePort(2 * replicas));
+        _ports = PortPlan.From(FreePorts.BasePort(ports ?? 2 * replicas));
         (Genesis, var keys) = signedCommands
             ? KeyGenerator.Create("nodes", replicas, new() { Limits = limits ?? Limits, Signatures = signatures, HasExactQuotas = limits is not null }, _ports.Local)
             : UnsignedChain.Generate("nodes", replicas, limits ?? Limits, _ports.Local);

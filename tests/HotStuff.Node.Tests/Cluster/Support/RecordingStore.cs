@@ -25,6 +25,8 @@ internal sealed class RecordingStore(ChainId chain, Action<string> written) : IR
 
     public IReadOnlyList<Evidence> Evidence => _store.Evidence;
 
+    public bool IsBlank { get; set; }
+
     public ISnapshotStore Snapshots => _store.Snapshots;
 
     public void Persist(SafetyRecord record, params ReadOnlySpan<Block> blocks)

@@ -210,6 +210,26 @@ public sealed class PrintedStepTests
         eval "$(step 'hotstuff epoch draft [^,]*')"
         """);
 
+    [PlatformFact(Needs.Linux)]
+    public Task A_replica_without_its_first_start_waits_for_the_command_that_founds_the_chain() => RunAsync("""
+        hotstuff keygen --replicas 1 --base-port $PORT
+        rm replica-0.key.first-start
+        hotstuff node --genesis genesis.json --key replica-0.key --data data &
+        started
+        fails 'A replica has no data' hotstuff status
+        eval "$(step 'hotstuff pbm hotstuff found')"
+        hotstuff kv put colour green
+        """);
+
+    [PlatformFact(Needs.Linux)]
+    public Task A_local_cluster_does_not_start_without_its_data() => RunAsync("""
+        trap 'hotstuff down' EXIT
+        hotstuff up --replicas 1 --base-port $PORT
+        hotstuff down
+        rm -r local/data
+        fails 'their data is missing' hotstuff up
+        """);
+
     // The stand-ins keep the remote machine in a folder. InstallScriptTests runs the script that they only parse.
     [PlatformFact(Needs.Linux)]
     public Task The_steps_after_provision_deliver_the_files_that_they_then_use() => RunAsync("""
@@ -218,7 +238,7 @@ public sealed class PrintedStepTests
         ssh() { test "$1" = root@a.example; shift; "${@/#\//remote/}"; }
         scp() { cp "${@/#root@a.example:/remote}"; }
         kubectl() { test "$# $1 $2 $3" = '4 apply --server-side -k'; ls "$4/kustomization.yaml" >> used; }
-        follow() { says ^next hotstuff provision "$@"; eval "$(sed '1,/^next/d' <<< "$said")"; }
+        follow() { says ^next hotstuff provision "$@"; eval "$(sed '1,/^next/d; /^then/,$d' <<< "$said")"; }
 
         follow --hosts a.example --out "bob's site"
         follow --hosts a --kubernetes --out 'my pods'

@@ -156,6 +156,8 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
                 break;
             case Effect.TrustRecord trust:
                 setup.Store.TrustRecord(trust.IsLatest);
+                if (trust.IsLatest && setup.Store.IsBlank)
+                    setup.Store.IsBlank = false;
                 break;
             case Effect.Report report:
                 StoreEvidence(report.Evidence);
