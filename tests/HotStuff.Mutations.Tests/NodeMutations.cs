@@ -40,7 +40,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             [
                 new("src/HotStuff.Crypto/History/ChainHistory.cs", "height >= end.Height &&", "height < Height.Genesis &&"),
                 new("src/HotStuff.Crypto/History/CheckpointClaim.cs", "(end.Height, end.Closing)", "(Statement.Height, Statement.Block)"),
-                new("src/HotStuff.Consensus/Epochs/EpochEnding.cs", "root.Epoch == setup.Committee.Epoch", "root.Epoch <= setup.Committee.Epoch"),
+                new("src/HotStuff.Consensus/Epochs/EpochEnding.cs", "Value.Epoch == setup.Committee.Epoch", "Value.Epoch <= setup.Committee.Epoch"),
             ],
             ["member: old checkpoints"],
             ["OneHistory", "Recovers"]) { FirstSeed = 107 },
@@ -52,33 +52,19 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             ["member: old batches"],
             ["OneHistory"]) { FirstSeed = 141 },
         new(
-            "an old disk extends the restored history",
-            "src/HotStuff.Consensus/Epochs/SalvageRules.cs",
-            "block) => view < Salvage.FirstView",
-            "block) => view < View.Genesis",
-            ["member: old disk"],
-            ["OneHistory"]) { FirstSeed = 68 },
-        new(
             "signatures do not name their history",
             "src/HotStuff.Consensus/Encoding/SigningScope.cs",
             "History == default ?",
             "statement.Length > 0 ?",
             ["member: lost epoch"],
-            ["OneHistory"]) { FirstSeed = 980 },
+            ["OneHistory", "Recovers"]) { FirstSeed = 980 },
         new(
             "one replica's end certificate of a restore is enough",
             "src/HotStuff.Crypto/History/ReplicaChoice.cs",
             ">= committee.OneHonest",
             ">= 1",
-            ["member: drill"],
-            ["NeverStops"]) { FirstSeed = 257 },
-        new(
-            "a replica follows a restore although it was not restored",
-            "src/HotStuff.Consensus/Epochs/SalvageRules.cs",
-            "decision.MayBeFollowed(Views.RestoredAt, committee, followers, safety.HighQc.View, tree.Root.View)",
-            "!(decision.View <= Views.RestoredAt)",
             ["member: withdrawn restore"],
-            ["Recovers"]) { FirstSeed = 88 },
+            ["NeverStops"]) { FirstSeed = 257 },
         new(
             "one key may fill the consensus port",
             [

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Starts a chain with the last release, then upgrades its replicas to this build and rolls them back, one at a time, as described in
 # docs/reference/compatibility.md. A client submits commands throughout. None may be lost or run twice, and all replicas must reach the same
-# state. It does that with a new chain, and with one that has unsigned commands. Then it runs service.sh, format.sh and programs.sh.
+# state. It does that with a new chain, a restored one, and one with unsigned commands. Then it runs service.sh, format.sh and programs.sh.
 #
 # Usage: tests/released/run.sh, after dotnet build -c Release. Needs curl, jq and the git history, from which it builds the release.
 # RELEASED=DIR caches that build for the next run. HOTSTUFF=FILE selects the binary to upgrade to, and BASE_PORT=N the first of 500 ports.
@@ -105,8 +105,11 @@ agree() {
 change_epoch() {
   local next=$chain/epoch-$2.json
   "$1" epoch draft --leaders "$3" --genesis "$chain/genesis.json" --out "$next"
-  "$1" epoch approve --yes "$next" --key "$chain/replica-0.key" --key "$chain/replica-1.key" --key "$chain/replica-2.key" < /dev/null
-  "$1" epoch submit "$next" --genesis "$chain/genesis.json"
+  activate "$1" "$next"
+}
+activate() {
+  "$1" epoch approve --yes "$2" --key "$chain/replica-0.key" --key "$chain/replica-1.key" --key "$chain/replica-2.key" < /dev/null
+  "$1" epoch submit "$2" --genesis "$chain/genesis.json"
   visit
 }
 
@@ -122,7 +125,33 @@ found_unsigned_chain() {
   mv "$chain/moved.json" "$chain/genesis.json"
 }
 
-# try new|unsigned
+# The release names no history on its links, and its replicas order the salvage themselves.
+found_restored_chain() {
+  local genesis=(--genesis "$chain/genesis.json")
+  found_new_chain
+  for i in 0 1 2 3; do start "$i" "$old"; done
+  for i in 0 1 2 3; do wait_for "$i"; done
+  visit
+  "$old" backup "$chain/last.backup" --key "$chain/replica-0.key" "${genesis[@]}"
+  for i in 0 1 2 3; do stop "$i"; done
+  for i in 0 1 2 3; do
+    rm -r "$chain/data-$i"
+    "$old" restore "$chain/last.backup" --data "$chain/data-$i" --lost-chain "${genesis[@]}" > /dev/null
+    start "$i" "$old"
+  done
+  local end=$((SECONDS + 60))
+  for i in 0 1 2 3; do
+    until curl -s "http://127.0.0.1:$((port + 300 + i))/readyz" | grep -q salvage; do
+      [ "$SECONDS" -lt "$end" ] || fail "replica $i does not wait for a salvage"
+      sleep 0.1
+    done
+  done
+  "$old" epoch salvage --backup "$chain/last.backup" "${genesis[@]}" --out "$chain/salvage.json"
+  activate "$old" "$chain/salvage.json"
+  for i in 0 1 2 3; do stop "$i"; done
+}
+
+# try new|unsigned|restored
 try() {
   chain=$files/$1
   visits=0
@@ -143,6 +172,7 @@ try() {
 
 build_release src/HotStuff.Host "$released/$release" "$files"
 try new
+try restored
 # The release must not fall back to plaintext, so that the test fails if the two cannot agree on TLS.
 HOTSTUFF__TLS=required try unsigned
 RELEASED=$released tests/released/service.sh

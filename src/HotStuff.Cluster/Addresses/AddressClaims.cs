@@ -5,7 +5,7 @@ namespace HotStuff.Cluster;
 /// <summary>Where a peer may be.</summary>
 /// <param name="Listed">Its address in an epoch or a draft.</param>
 /// <param name="Wanted">The address that it has announced, or else the listed one.</param>
-/// <param name="IsMember">Whether it belongs to the latest epoch.</param>
+/// <param name="IsMember">Whether it is in the latest epoch, and in the proposed one. If not, a successor may take its address.</param>
 internal sealed record AddressClaim(PeerAddress Listed, PeerAddress Wanted, bool IsMember);
 
 /// <summary>

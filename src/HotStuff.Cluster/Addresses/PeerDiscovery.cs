@@ -14,6 +14,9 @@ internal sealed class PeerDiscovery
 {
     private static readonly TimeSpan LookAheadBound = TimeSpan.FromSeconds(10);
 
+    // Enough to close the connections of the last claimant, connect again and authenticate.
+    private static readonly TimeSpan TurnLength = TimeSpan.FromSeconds(10);
+
     private readonly Func<ClientOptions> _options;
     private readonly ReplicaId _self;
     private readonly NodeEpochs _epochs;
@@ -65,7 +68,7 @@ internal sealed class PeerDiscovery
         }
     }
 
-    /// <summary>Exchanges addresses whenever <paramref name="askPeers"/> shows a link that is down, and retries contested ones.</summary>
+    /// <summary>Exchanges addresses whenever <paramref name="askPeers"/> shows a link that is down, and passes contested ones on.</summary>
     public Task RunAsync(Func<CancellationToken, Task<PeersSnapshot>> askPeers, CancellationToken cancellation)
     {
         var announcer = new AddressAnnouncer(_options, AreAllLinkedAsync, () => _epochs.Notice(_address), _epochs.Addresses)
@@ -74,21 +77,32 @@ internal sealed class PeerDiscovery
             CurrentEpoch = () => _epochs.Now.Current.Epoch,
             Peers = () => _epochs.Now.Current.Committee.Size - 1,
         };
-        return announcer.RunAsync(cancellation);
+        return Task.WhenAll(announcer.RunAsync(cancellation), TakeTurnsAsync());
 
         // Being connected is not enough: a peer that rejects this replica's keys still accepts connections.
-        async Task<bool> AreAllLinkedAsync()
+        async Task<bool> AreAllLinkedAsync() => (await TryAskAsync())?.Links.All(link => link.IsUp) == true;
+
+        // Turns do not back off, because a replacement may start at any time after its predecessor has gone.
+        async Task TakeTurnsAsync()
+        {
+            while (!cancellation.IsCancellationRequested)
+            {
+                await Task.Delay(TurnLength, RuntimeSetup.Of(_system).Time, cancellation)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+                if (await TryAskAsync() is { } peers && _epochs.Claims.NextTurn(peer => peers.Find(peer) is { IsPresent: true }))
+                    _consensus.Tell(new RefreshPeers());
+            }
+        }
+
+        async Task<PeersSnapshot?> TryAskAsync()
         {
             try
             {
-                var peers = await askPeers(cancellation);
-                if (_epochs.Claims.NextTurn(peer => peers.Find(peer) is { IsUp: true }))
-                    _consensus.Tell(new RefreshPeers());
-                return peers.Links.All(link => link.IsUp);
+                return await askPeers(cancellation);
             }
             catch (Exception exception) when (exception is AskTimeoutException or OperationCanceledException)
             {
-                return false;
+                return null;
             }
         }
     }

@@ -47,6 +47,9 @@ internal sealed class EpochTransitions(
         var renewed = _linked.Where(peer => before.TryGetValue(peer.Replica, out var key) && key != peer.IdentityKey);
         var addresses = epochs.PeersIn(known);
         ConsensusSystem.LetIn(system, addresses);
-        peers.Tell(new PeersActor.Know(addresses, [.. renewed.Select(peer => peer.Replica)], signer, verifyHandshake));
+        peers.Tell(new PeersActor.Know(addresses, [.. renewed.Select(peer => peer.Replica)], signer, verifyHandshake)
+        {
+            History = known.Latest.Limits.HistoryId,
+        });
     }
 }

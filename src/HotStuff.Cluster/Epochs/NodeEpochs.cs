@@ -69,7 +69,7 @@ internal sealed class NodeEpochs
         var claims = known.Table.Linked.Where(node => node.Replica != known.Self).Select(node => new AddressClaim(
             PeerAddressOf(node),
             PeerAddressOf(Addresses.Announced(node, known.AnnouncingEpochOf(node.Replica)) ?? node),
-            known.Latest.FindNode(node.Replica) is not null));
+            known.Latest.FindNode(node.Replica) is not null && (known.Next ?? known.Latest).FindNode(node.Replica) is not null));
         return Claims.Assign(PeerAddressOf(SelfIn(known)), [.. claims]);
     }
 

@@ -19,8 +19,6 @@ internal sealed class ReplicaEpochs(
     Action<CurrentEpoch> begun,
     Action refreshPeers)
 {
-    public const string IfRestoreMissed = "if the members confirm a restore that this node missed, move its data directory away";
-
     private static readonly TimeSpan WitnessPause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan UsualWait = TimeSpan.FromSeconds(10);
 
@@ -53,12 +51,15 @@ internal sealed class ReplicaEpochs(
     };
 
     /// <summary>What the operator must do if f+1 validators are in another history; otherwise null.</summary>
-    public string? DisputeWith(PeersSnapshot peers) => _histories.SecondEnds(factory.Known.Chain, peers)
-        .Select(second => (End: second, Witnesses: _histories.WitnessesOf(second, peers)))
-        .Where(second => Choice.Judge(second.End, second.Witnesses) != SecondEnd.Unconfirmed)
-        .Select(second => $"{string.Join(", ", second.Witnesses.Select(peer => Owners().Label(peer)))} have another history after epoch "
-            + $"{second.End.End.Epoch.Number}: {IfRestoreMissed}")
-        .FirstOrDefault();
+    public string? DisputeWith(PeersSnapshot peers)
+    {
+        var committee = factory.Known.Chain.Latest.Committee;
+        var others = committee.Validators.Where(peer => peers.Find(peer) is { IsPresent: true, IsForeign: true }).ToList();
+        return others.Count < committee.OneHonest
+            ? null
+            : $"{string.Join(", ", others.Select(peer => Owners().Label(peer)))} are in another history: "
+                + "if the members confirm a restore that this node missed, move its data directory away";
+    }
 
     /// <summary>Whether a snapshot is of a later epoch, and was confirmed with all that is known about that epoch's end.</summary>
     public bool MayEnterAt(ReplicaEvent.CheckpointFetched fetched) => fetched.Root.Value.Epoch is var epoch && epoch > _current
@@ -99,7 +100,7 @@ internal sealed class ReplicaEpochs(
         if (answer is Inquiry inquiry && inquiry.InEpoch < latest && latest < other.Message.Epoch)
             answer = new Inquiry(self, 0) { InEpoch = latest };
         if (answer is not null)
-            link.Target.Tell(WireEncoder.Encode(answer, link.Own), ActorRefs.NoSender);
+            Send(peers, other.From, answer);
     }
 
     /// <summary>Handles an end of the current epoch, and asks for later ones. False if the replica must not follow it.</summary>
@@ -114,24 +115,28 @@ internal sealed class ReplicaEpochs(
             : NextEpoch.TryRead(end.Handover.Change) is null && IsConfirmed(end.Handover, peers);
     }
 
-    /// <summary>Tells a peer of one restore after the other. A peer in a lost epoch may have our number, and would never ask.</summary>
-    public void RemindOfRestores(ReplicaId peer, PeersSnapshot peers)
+    /// <summary>
+    /// Lets a peer and this node find the epoch where their histories part. One of them has ended it with a restore, so each sends the ends
+    /// of its own restores, and asks for the peer's ends of those epochs. A node that is merely behind asks for its next end.
+    /// </summary>
+    public void ShowHistory(ReplicaId peer, PeersSnapshot peers)
     {
         var chain = factory.Known.Chain;
-        if (chain.Latest.Limits.HistoryId == default || factory.Known.Now.Observers.Contains(self))
-            return;
-        if (_histories.NextReminder(peer, chain.UpTo(_current), peers) is not { } end)
-            return;
-        // An end has no link token, and makes its sender a witness only on an authenticated connection. The inquiry has one.
-        Send(peers, peer, new Inquiry(self, 0) { InEpoch = _current });
-        Send(peers, peer, new EpochEnd(self, end));
+        foreach (var end in chain.UpTo(_current).Since(Epoch.Genesis).Where(end => EpochChange.SalvageOf(end.Change) is not null))
+        {
+            // The inquiry goes first. Its link token authenticates a new connection, without which the sender of an end is no witness.
+            Send(peers, peer, new Inquiry(self, 0) { InEpoch = end.End.Epoch });
+            Send(peers, peer, new EpochEnd(self, end));
+        }
+
+        Send(peers, peer, new Inquiry(self, 0) { InEpoch = chain.Latest.Epoch });
     }
 
     /// <summary>Answers a peer that forwards an already completed epoch change.</summary>
     public void OnForwarded(ReplicaEvent.CommandsArrived arrived, PeersSnapshot peers)
     {
-        if (arrived.ForwardedBy is { } sender && peers.Find(sender) is { } link && _succession.AnswerTo(arrived.Batches) is { } answer)
-            link.Target.Tell(WireEncoder.Encode(answer, link.Own), ActorRefs.NoSender);
+        if (arrived.ForwardedBy is { } sender && _succession.AnswerTo(arrived.Batches) is { } answer)
+            Send(peers, sender, answer);
     }
 
     private static Succession SuccessionOf(ReplicaId self, EpochChain chain)
@@ -145,7 +150,7 @@ internal sealed class ReplicaEpochs(
     private static void Send(PeersSnapshot peers, ReplicaId to, ConsensusMessage message)
     {
         if (peers.Find(to) is { } link)
-            link.Target.Tell(WireEncoder.Encode(message, link.Own), ActorRefs.NoSender);
+            link.Entry.Tell(WireEncoder.Encode(message, link.Own), ActorRefs.NoSender);
     }
 
     private bool Learn(EpochEnd received, ReplicaId? witness, PeersSnapshot peers)
@@ -210,6 +215,8 @@ internal sealed class ReplicaEpochs(
             return false;
         store.Keep(handover);
         _succession.Note(handover);
+        if (EpochChange.SalvageOf(handover.Change) is not null)
+            refreshPeers();
         return true;
     }
 

@@ -125,9 +125,6 @@ internal sealed record NodeReport(NodeStatus Status, Holdings? Holdings)
 
     internal bool Hears(ReplicaId peer) => Peers.TryGetValue(peer, out var state) && state == ValidatorState.Working;
 
-    /// <inheritdoc cref="PeerActivity.Unverifiable"/>
-    internal IReadOnlyList<ReplicaId> Unverifiable { get; init; } = [];
-
     /// <summary>The time since each peer's last protocol message, if it has sent one.</summary>
     internal IReadOnlyDictionary<ReplicaId, TimeSpan> Silences { get; init; } = ReadOnlyDictionary<ReplicaId, TimeSpan>.Empty;
 }

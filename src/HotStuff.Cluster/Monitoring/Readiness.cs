@@ -41,10 +41,6 @@ internal sealed record Readiness(FormattableString? Problem, ReplicaCondition Co
         if (protocol.Dispute is { } dispute)
             return new($"{dispute}");
         var committee = node.Configuration.Committee;
-        // On an overloaded link this may be the only sign of a restore, because the reminders wait behind blocks.
-        var senders = report.Unverifiable.Where(committee.Contains).Select(sender => node.Owners.Label(sender)).ToList();
-        if (senders.Count >= committee.OneHonest)
-            return new($"{string.Join(", ", senders)} send signatures that are invalid in its history: {ReplicaEpochs.IfRestoreMissed}");
         var isObserver = node.Configuration.FindObserver(node.Self) is not null;
         if (node is IEpochNode { IsRemoved: true })
             return new($"it was removed from the chain, and receives no more blocks", NotInEpoch);

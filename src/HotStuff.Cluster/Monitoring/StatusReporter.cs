@@ -68,7 +68,6 @@ internal sealed class StatusReporter(
         {
             Protocol = inquiry.Replica,
             Peers = StatesOf(inquiry.Peers),
-            Unverifiable = actors.Counters.Peers.Unverifiable(opened.Runtime.Time),
             Busy = inquiry.Busy,
             Storage = inquiry.Storage,
             HistoryUsage = actors.Accounts.History.Ledger?.Usage(opened.Runtime.Time.GetUtcNow()),

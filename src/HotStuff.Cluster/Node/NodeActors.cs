@@ -248,6 +248,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         {
             IsConnected = peer => ConsensusSystem.IsConnected(_system, peer),
             HasOldKey = peer => _epochs.Now.Renewing.Contains(peer),
+            History = _epochs.Now.Latest.Limits.HistoryId,
             Published = snapshot => _latestPeers = snapshot,
             Observers = () => _epochs.Now.Observers,
             Features = LinkFeatures.Fragments | LinkFeatures.Checksums

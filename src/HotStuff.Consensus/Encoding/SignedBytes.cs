@@ -197,9 +197,10 @@ internal static class SignedBytes
 
     /// <summary>
     /// A handshake response. <paramref name="token"/> authenticates the prover's unsigned messages on this link;
-    /// <paramref name="instance"/> identifies its process.
+    /// <paramref name="instance"/> identifies its process, and <paramref name="history"/> the history that it follows.
     /// </summary>
-    public static byte[] LinkProof(ChainId chain, ReplicaId prover, ReplicaId challenger, UInt128 nonce, UInt128 token, UInt128 instance)
+    public static byte[] LinkProof(
+        ChainId chain, ReplicaId prover, ReplicaId challenger, UInt128 nonce, UInt128 token, UInt128 instance, Digest? history = null)
     {
         var writer = Begin(stackalloc byte[MaxSize], "hotstuff/link-proof/2"u8, chain);
         writer.Int32(prover.Index);
@@ -207,6 +208,8 @@ internal static class SignedBytes
         writer.UInt128(nonce);
         writer.UInt128(token);
         writer.UInt128(instance);
+        if (history is { } named)
+            writer.Digest(named);
         return writer.Written.ToArray();
     }
 

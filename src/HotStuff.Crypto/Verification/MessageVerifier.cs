@@ -65,8 +65,6 @@ internal sealed partial class MessageVerifier
     /// <summary>Number of certificate verifications.</summary>
     public long CertificateVerifications => Interlocked.Read(ref _certificateVerifications);
 
-    internal IIdentityKeys Identities => _identities;
-
     /// <summary>Verifies a proposal's signature, justify, entry certificate and client signatures.</summary>
     /// <remarks>The block's payload and its digest were checked when it was decoded (<see cref="Block.TryDecode"/>).</remarks>
     public Verification<Proposal> Verify(Unverified<Proposal> proposal) => Begin(proposal.Value).Finish();

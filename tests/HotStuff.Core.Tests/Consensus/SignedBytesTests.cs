@@ -36,6 +36,9 @@ public class SignedBytesTests
             Tag("hotstuff/link-proof/2") + chain + "00000003" + "00000001" + client + "0000000000000000000000000000000a" + "0000000000000000000000000000000b",
             Hex(SignedBytes.LinkProof(Chain, new ReplicaId(3), new ReplicaId(1), 9, 10, 11)));
         Assert.Equal(
+            Hex(SignedBytes.LinkProof(Chain, new ReplicaId(3), new ReplicaId(1), 9, 10, 11)) + chain,
+            Hex(SignedBytes.LinkProof(Chain, new ReplicaId(3), new ReplicaId(1), 9, 10, 11, history: Chain.Hash)));
+        Assert.Equal(
             Tag("hotstuff/hello/1") + chain + "00000003" + "00000001" + client + "0000000000000000000000000000000a",
             Hex(SignedBytes.Hello(Chain, new ReplicaId(3), new ReplicaId(1), 9, 10)));
         Assert.Equal(

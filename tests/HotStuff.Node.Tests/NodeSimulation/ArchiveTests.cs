@@ -26,8 +26,9 @@ public sealed class ArchiveTests
     [InlineData(1)]
     [InlineData(2)]
     public void The_archive_of_a_replica_that_misses_a_restore_to_before_some_epochs_passes_the_audit(int epochs) =>
-        (Scenario.Of(NodeFaults.LifeCycle) with { Script = MissTheSalvageAsync })
+        (Scenario.Of(NodeFaults.LifeCycle) with { Script = StayDownAfterTheRestoreAsync })
             .With(plan => plan with { Events = [LifeEvent.Disaster], HasArchives = true, Mishap = Mishap.LostEpoch, LostEpochs = epochs, LostBlocks = 64 })
+            .With(plan => plan with { Latecomer = Latecomer.EmptyDisk })
             .HoldsWith("restores to before an epoch", "EpochJoinedAtCheckpoint", "audits");
 
     [Fact]
@@ -133,12 +134,12 @@ public sealed class ArchiveTests
         },
     };
 
-    private static async Task MissTheSalvageAsync(NodeWorld world)
+    private static async Task StayDownAfterTheRestoreAsync(NodeWorld world)
     {
         var process = SimulatedProcess.Current;
         await world.WaitAsync(process, () => world.Chain.History is null && world.Nodes[^1].Node is not null ? null : "the restore");
         var start = world.Nodes[^1].ShutDown(losesPower: false);
-        await world.WaitAsync(process, () => world.Chain.History is null ? "the salvage" : null);
+        await world.WaitAsync(process, () => world.Chain.History is null ? "the restored chain" : null);
         while (world.Nodes.SkipLast(1).Any(peer => peer.Drive.Blocks.OldestHeight.Number < 150))
             await world.Workload.WorkAsync(process, blocks: 16);
         start();

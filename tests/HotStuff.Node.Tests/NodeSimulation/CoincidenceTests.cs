@@ -39,6 +39,8 @@ public sealed class CoincidenceTests
     [Fact]
     public void The_tables_stay_in_their_bounds_while_a_few_blocks_have_batches_of_over_100_clients() => (Scenario.Of() with
     {
+        // The subscriber needs one read of 0.3 s for each large change.
+        RecoveryBound = TimeSpan.FromMinutes(2),
         Script = async world =>
         {
             await world.WaitAsync(SimulatedProcess.Current, () => world.IsHealed ? null : "the end of the load");

@@ -17,16 +17,10 @@ public sealed class HostileMemberTests
     public void The_old_history_ends_at_the_approved_block_although_a_member_starts_with_its_old_disk() =>
         Scenario.Of(Tactics.OldDisk, LifeEvent.Disaster).HoldsWith("lost commands", "disasters");
 
-    [Fact]
-    public void A_replica_with_an_older_backup_joins_the_salvage_although_a_member_offers_the_checkpoint_of_its_old_disk() =>
-        Scenario.Of(Tactics.OldDisk, LifeEvent.Disaster).With(plan => plan with { LostBlocks = 80 })
-            .HoldsWith("SnapshotFetched", "disasters");
-
     [Theory]
     [InlineData(nameof(Mishap.LostEpoch), "restores to before an epoch")]
     [InlineData(nameof(Mishap.RepeatedRestore), "restores to before an epoch")]
-    [InlineData(nameof(Mishap.WithdrawnRestore), "drills offered")]
-    [InlineData(nameof(Mishap.WithdrawnRestore), "withdrawn restores offered")]
+    [InlineData(nameof(Mishap.WithdrawnRestore), "unused restores offered")]
     public void A_member_gains_nothing_from_what_the_owners_have_signed_for_another_history(string mishap, string reached) =>
         Scenario.Of(Tactics.OldDisk | Tactics.OldMessages | Tactics.OldBatches, LifeEvent.Disaster)
             .With(plan => plan with { Mishap = Enum.Parse<Mishap>(mishap) }).HoldsWith(reached, "disasters");
@@ -47,14 +41,16 @@ public sealed class HostileMemberTests
     public void A_removed_member_that_keeps_running_gets_no_later_block_or_digest() =>
         Scenario.Of(Tactics.Notices, LifeEvent.Replacement, LifeEvent.Backup).HoldsWith("faulty replicas removed");
 
-    [Fact]
-    public void An_extreme_draft_is_either_noticed_in_the_review_or_can_be_undone() =>
-        Scenario.Of(Tactics.ExtremeDrafts, LifeEvent.Disaster).HoldsWith("extreme drafts approved", "extreme drafts rejected");
+    [Theory]
+    [InlineData("extreme drafts rejected")]
+    [InlineData("extreme drafts approved")]
+    public void An_extreme_draft_is_either_noticed_in_the_review_or_can_be_undone(string outcome) =>
+        Scenario.Of(Tactics.ExtremeDrafts).HoldsWith(outcome);
 
     [Fact]
-    public void A_quorum_that_approves_blindly_gives_no_identity_away_with_new_keys_or_a_restore() =>
-        Scenario.Of(Tactics.Takeover, LifeEvent.KeyRotation, LifeEvent.Disaster).With(plan => plan with { HasAuthorities = true })
-            .HoldsWith("takeovers rejected", "takeovers not signed", "disasters", "SnapshotFetched");
+    public void A_quorum_that_approves_blindly_gives_no_identity_away_with_new_keys() =>
+        Scenario.Of(Tactics.Takeover, LifeEvent.KeyRotation).With(plan => plan with { HasAuthorities = true })
+            .HoldsWith("takeovers rejected", "takeovers not signed");
 
     [Fact]
     public void The_flood_of_a_client_without_a_grant_stays_out_of_blocks() =>

@@ -105,7 +105,7 @@ public sealed class NarrowLinkTests
             Faults = [NarrowPlan.Fault],
             RecoveryBound = TimeSpan.FromMinutes(5),
             Script = script,
-            NewWorkload = world => new Idle(world),
+            NewWorkload = world => new IdleWorkload(world),
             Adjust = plan => plan with
             {
                 Narrow = new NarrowPlan { Megabits = 10_000, CommandBytes = 0, Callers = 0 },
@@ -128,17 +128,4 @@ public sealed class NarrowLinkTests
 
     private static List<NarrowUplink> Narrow(NodeWorld world, int bytesPerSecond) =>
         [.. world.Nodes.Select(node => node.Machine.Uplink = new NarrowUplink(world.Agenda, bytesPerSecond))];
-
-    private sealed class Idle(NodeWorld world) : Workload(world)
-    {
-        public override IStateMachine CreateMachine(int version) => new KeyValueStore();
-
-        public override void Start()
-        {
-        }
-
-        public override Task FinishAsync(SimulatedProcess judge) => Task.CompletedTask;
-
-        protected override Task RequestAsync(SimulatedClient client) => Task.CompletedTask;
-    }
 }

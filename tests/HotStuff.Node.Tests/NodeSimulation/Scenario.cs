@@ -43,6 +43,7 @@ internal static class Scenario
             Survivors = Survivors.None,
             LosesAddresses = false,
             Mishap = Mishap.None,
+            Latecomer = Latecomer.None,
             ActivatesEarly = false,
             Faults = [.. faults.Select(kind => new PlannedFault(kind, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1), SeedOf(plan)))],
         },

@@ -12,17 +12,9 @@ public sealed class SurvivingCopyTests
             .HoldsWith("restores without a backup", "blocks restored beyond the backup", "forged copies");
 
     [Fact]
-    public void An_observer_that_is_left_running_in_a_lost_epoch_stops_although_the_restored_chain_is_busy()
-    {
-        // No watcher runs, because the observer shows the lost blocks until it stops.
-        var spec = Scenario.Of(NodeFaults.LifeCycle).With(
-            plan => plan with { Events = [LifeEvent.Disaster], Mishap = Mishap.LostEpoch, ForgetsObserver = true, IsWatched = false });
-
-        // In about half of the seeds, a periodic reminder arrives before the chain is busy.
-        var runs = Enumerable.Range(1, 6).Select(seed => NodeWorld.Run(seed, spec));
-
-        Assert.All(runs, run => Assert.Equal((null, 1), (run.Violation, run.Counts.GetValueOrDefault("forgotten observers"))));
-    }
+    public void After_a_power_failure_the_data_directories_alone_restore_the_chain_without_the_lost_writes() =>
+        Scenario.Of(NodeFaults.Salvage).With(plan => plan with { Durability = Storage.Durability.Os })
+            .HoldsWith("salvages", "restores without a backup", "lost commands");
 
     [Fact]
     public void The_blocks_that_the_owners_gave_up_do_not_return_with_a_hostile_copy_in_the_next_restore() =>

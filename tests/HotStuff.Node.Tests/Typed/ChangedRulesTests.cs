@@ -213,10 +213,18 @@ public sealed class ChangedRulesTests : IDisposable
         var genesis = Genesis.Load(cluster.GenesisFile);
         var copies = sources.Select(source => ChainCopy.Open(source, genesis, WorkProgress.None)).ToList();
         var plan = new RestorePlan(genesis, copies, new RestoreOptions(), WorkProgress.None);
+        SafetyRecord record;
+        using (var old = Open())
+            record = old.LoadRecord()!;
         Directory.Delete(cluster.DataDirectoryOf(0), recursive: true);
         new Restoration(plan.History).Into(cluster.DataDirectoryOf(0), genesis);
+        // Without its record, a lone validator would need a salvage.
+        using (var restored = Open())
+            restored.Persist(record);
         copies.ForEach(copy => copy.Dispose());
         return plan.Contradiction;
+
+        IReplicaStore Open() => ReplicaStores.Open(cluster.DataDirectoryOf(0), Durability.Fsync, genesis.ChainId, genesis.Limits);
     }
 
     private async Task<string> BackUpAsync(TestCluster cluster)

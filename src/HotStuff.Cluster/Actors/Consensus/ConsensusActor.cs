@@ -264,19 +264,11 @@ internal sealed class ConsensusActor : UntypedActor
             var authenticated = new ReplicaEvent.PeerAuthenticated(peer);
             if (!_operated.Withholds(authenticated, ActorRefs.NoSender))
                 Process(authenticated);
-            RemindOfRestores(peer);
         }
 
-        foreach (var observer in changed.ObserversToRemind(before))
-            RemindOfRestores(observer);
+        foreach (var peer in changed.ToShowHistory)
+            _setup.Epochs.ShowHistory(peer, changed.Peers);
         DrainFollowUps();
-    }
-
-    private void RemindOfRestores(ReplicaId peer)
-    {
-        // Reminders are seconds apart, so such a queue may still hold the last one.
-        if (_driver.Queues.To(peer) is not { HasUrgent: true, Age.TotalSeconds: >= 1 })
-            _setup.Epochs.RemindOfRestores(peer, _interpreter.Peers);
     }
 
     /// <summary>Reports disconnected peers to the replica. This must be repeated after a pause.</summary>

@@ -66,7 +66,6 @@ internal sealed class CryptoActor : UntypedActor
             case CurrentEpoch current:
                 _setup = _setup with { Verifier = current.Verifier, Epoch = current.Configuration.Epoch };
                 _certified = default;
-                _setup.Counters.Peers.ForgetBadSignatures();
                 foreach (var early in _early.Values.Where(early => early.Message.Epoch == _setup.Epoch))
                     Deliver(Checked(early.Message, early));
                 _early.Clear();
@@ -181,24 +180,15 @@ internal sealed class CryptoActor : UntypedActor
         if (_peers.Find(message.From)!.IsObserver && !ObserverNodeGate.Allows(frame.Manifest, frame.Size))
             return default;
         var outcome = Checked(message, frame);
-        // Some messages name a sender without proof, so the connection decides. A peer in another history sends only invalid ones.
+        // Some messages name a sender without proof, so the connection decides.
         if (message is ProtocolMessage protocol && protocol.Message.Epoch == _setup.Epoch && outcome.Refusal is null
             && (frame.Source is null || frame.Source.Peer == message.From))
         {
             _setup.Counters.Peers.Heard(message.From, _setup.Time.GetTimestamp());
         }
 
-        if (outcome.Refusal is not Refusal.BadSignature)
-            return outcome;
-        // An honest peer that catches up through this epoch may have only later keys. Its connection shows which identity key it has, but
-        // not which BLS share, so only proposals count.
-        if (message is ProtocolMessage { Message: Proposal }
-            && frame.Source?.Proof is { } sender && sender.IsValidWith(_setup.Verifier.Identities))
-        {
-            _setup.Counters.Peers.HeardBadSignature(sender.Replica, _setup.Time.GetTimestamp());
-        }
-
-        frame.Source?.Refuse(TransportRefusal.Forged);
+        if (outcome.Refusal is Refusal.BadSignature)
+            frame.Source?.Refuse(TransportRefusal.Forged);
         return outcome;
     }
 

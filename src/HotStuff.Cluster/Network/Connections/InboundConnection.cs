@@ -46,8 +46,6 @@ internal sealed class InboundConnection(AssociationHandle connection, PeerGate g
 
     public ReplicaId? Peer => _identity?.Proof.Replica;
 
-    public IdentityProof? Proof => _identity?.Proof;
-
     public bool HasSameKeyAs(InboundConnection other) => Peer == other.Peer && _identity?.Key == other._identity?.Key;
 
     public void Notify(IHandleEvent ev)
@@ -219,9 +217,6 @@ internal interface IFrameSource
 {
     /// <summary>The replica that first authenticated over this connection; null until then.</summary>
     ReplicaId? Peer { get; }
-
-    /// <summary>The signature with which <see cref="Peer"/> has last authenticated.</summary>
-    IdentityProof? Proof { get; }
 
     /// <summary>Counts a violation. Repeated violations close the connection.</summary>
     void Refuse(TransportRefusal reason);

@@ -3,9 +3,11 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Network;
 
-/// <summary>Handshake state and rate limits of one peer.</summary>
-internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime runtime)
+/// <summary>Handshake state and rate limits of one peer, for as long as this node follows <paramref name="ownHistory"/>.</summary>
+internal sealed class Link(PeerAddress address, IActorRef target, Digest ownHistory, HostRuntime runtime)
 {
+    private static readonly Backoff EndsBackoff = new(PeersActor.HelloInterval, TimeSpan.FromSeconds(16));
+
     private int _answers = PeersActor.AnswersPerInterval;
     private int _checks = PeersActor.AnswersPerInterval;
     private ObserverNodes? _among;
@@ -13,6 +15,9 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
     private bool _wasChallenged;
     private TimeSpan _retryPause = PeersActor.HelloInterval;
     private TimeSpan _untilRetry;
+    private Digest? _history;
+    private TimeSpan _endsPause;
+    private TimeSpan _untilEnds;
 
     public PeerAddress Address { get; } = address;
 
@@ -37,6 +42,9 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
     /// Whether the peer has disconnected since its last handshake proof, or has never sent one and more than an interval has passed.
     /// </summary>
     public bool IsDisconnected { get; private set; }
+
+    /// <inheritdoc cref="PeerLink.IsForeign"/>
+    public bool IsForeign => _history is { } named && named != ownHistory;
 
     public bool IsObserver => _among is not null;
 
@@ -76,6 +84,16 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
         return true;
     }
 
+    /// <summary>Counts the time since the last call. True if the ends that show this node's history are to be sent now.</summary>
+    public bool AreEndsDue(TimeSpan elapsed)
+    {
+        // A peer of 0.6.0 names no history, so it may have missed any restore.
+        if (!IsAuthenticated || IsDisconnected || (_history ?? default) == ownHistory || (_untilEnds -= elapsed) > TimeSpan.Zero)
+            return false;
+        _untilEnds = _endsPause = EndsBackoff.After(_endsPause);
+        return true;
+    }
+
     public void EndBackoff()
     {
         (_retryPause, _untilRetry) = (PeersActor.HelloInterval, TimeSpan.Zero);
@@ -92,9 +110,11 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
 
     public void Prove(LinkProof proof, IdentityProof identity)
     {
+        if (IsDisconnected || Instance != proof.Instance)
+            _untilEnds = _endsPause = TimeSpan.Zero;
         Disputes = Instance != proof.Instance ? 0 : Rival is null ? Disputes : Disputes + 1;
         (Identity, IsDisconnected, Expected, Instance, Nonce, Rival) = (identity, false, proof.Token, proof.Instance, null, null);
-        Features = proof.Features;
+        (Features, _history) = (proof.Features, proof.History);
     }
 
     /// <summary>
@@ -123,6 +143,7 @@ internal sealed class Link(PeerAddress address, IActorRef target, HostRuntime ru
         Identity = Identity,
         Features = Features,
         IsObserver = IsObserver,
+        IsForeign = IsForeign,
     };
 
     /// <summary>Notes a rival instance and discards the nonce: only a fresh challenge shows which instance is alive.</summary>

@@ -13,7 +13,7 @@ namespace HotStuff.Cluster;
 /// A <see cref="Hello"/> may be a replay, so it revokes nothing. If it names a new instance (a restart), the peer is challenged again while
 /// its old proof stays valid. If both instances keep appearing, two processes share a key (<see cref="DoubleProcess"/>). Nonces and tokens
 /// go only to the peer's known address. Work per peer and interval is bounded. Forged challenges do not use that budget, and forgers are
-/// disconnected (<see cref="IFrameSource"/>).
+/// disconnected (<see cref="IFrameSource"/>). A proof also names its sender's history (<see cref="PeerLink.IsForeign"/>).
 /// </remarks>
 internal sealed class PeersActor : UntypedActor, IWithTimers
 {
@@ -43,7 +43,7 @@ internal sealed class PeersActor : UntypedActor, IWithTimers
     {
         _setup = setup;
         foreach (var peer in setup.Peers)
-            _links.Add(peer.Replica, new Link(peer, setup.Resolve(peer), _runtime));
+            _links.Add(peer.Replica, new Link(peer, setup.Resolve(peer), setup.History, _runtime));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -97,15 +97,17 @@ internal sealed class PeersActor : UntypedActor, IWithTimers
 
     private void OnKnow(Know known)
     {
-        _setup = _setup with { Signer = known.Signer, Verify = known.Verify };
+        // A new link makes the peer ask for another proof, which names the new history.
+        var isNewHistory = known.History != _setup.History;
+        _setup = _setup with { Signer = known.Signer, Verify = known.Verify, History = known.History };
         foreach (var gone in _links
-            .Where(link => !known.Peers.Contains(link.Value.Address) || known.Renewed.Contains(link.Key))
+            .Where(link => isNewHistory || !known.Peers.Contains(link.Value.Address) || known.Renewed.Contains(link.Key))
             .Select(link => link.Key)
             .ToList())
             _links.Remove(gone);
         foreach (var peer in known.Peers.Where(peer => !_links.ContainsKey(peer.Replica)))
         {
-            _links.Add(peer.Replica, new Link(peer, _setup.Resolve(peer), _runtime));
+            _links.Add(peer.Replica, new Link(peer, _setup.Resolve(peer), known.History, _runtime));
             Challenge(_links[peer.Replica]);
         }
 
@@ -134,11 +136,15 @@ internal sealed class PeersActor : UntypedActor, IWithTimers
             }
         }
 
-        if (isNews)
-            Publish();
+        var toShow = DueForEnds(HelloInterval);
+        if (isNews || toShow.Count > 0)
+            Publish(toShowHistory: toShow);
         if (++_ticks % TicksInReminder == 0)
             RemindNext();
     }
+
+    private List<ReplicaId> DueForEnds(TimeSpan elapsed) =>
+        [.. _links.Where(link => link.Value.AreEndsDue(elapsed)).Select(link => link.Key)];
 
     // A challenge also reconnects: after a machine pause there may be no other traffic.
     private bool NeedsProof(Link link) => link.Identity is not { IsOutdated: false } || link.IsDisconnected || link.Nonce is not null
@@ -165,11 +171,16 @@ internal sealed class PeersActor : UntypedActor, IWithTimers
             return;
         }
 
-        var statement = SignedBytes.LinkProof(Chain, Me, hello.From, hello.Nonce, link!.OwnToken, link.OwnInstance);
+        var history = hello.AsksHistory ? _setup.History : default(Digest?);
+        var statement = SignedBytes.LinkProof(Chain, Me, hello.From, hello.Nonce, link!.OwnToken, link.OwnInstance, history);
         var signature = _setup.Signer.Sign(statement);
         if (signature == Signature.None)
             return;
-        var proof = new LinkProof(Me, hello.From, hello.Nonce, link.OwnToken, link.OwnInstance, signature) { Features = _setup.Features };
+        var proof = new LinkProof(Me, hello.From, hello.Nonce, link.OwnToken, link.OwnInstance, signature)
+        {
+            Features = _setup.Features,
+            History = history,
+        };
         link.Target.Tell(WireEncoder.Encode(proof), ActorRefs.NoSender);
         if (link.IsAuthenticated && link.Instance != hello.Instance)
             link.Doubt(hello.Instance);
@@ -208,14 +219,16 @@ internal sealed class PeersActor : UntypedActor, IWithTimers
         var identity = new IdentityProof(proof.From, StatementOf(proof), new Signature(proof.Signature.Bytes.ToArray()));
         proof.Source?.Prove(identity);
 
-        if (!link!.IsAuthenticated || link.Instance != proof.Instance)
-            _log.Info("{0} at {1} has proved its identity", Label(link), HostNames.WithPort(link.Address.Host, link.Address.Port));
-        var rival = link.Rival;
+        var (isNew, rival) = (!link!.IsAuthenticated || link.Instance != proof.Instance, link.Rival);
         link.Prove(proof, identity);
+        if (isNew)
+            _log.Info("{0} at {1} has proved its identity", Label(link), HostNames.WithPort(link.Address.Host, link.Address.Port));
+        if (isNew && link.IsForeign)
+            _log.Warning("{0} is in another history: either it or this node has not followed a restore yet", Label(link));
         if (rival is not null && link.Disputes >= DisputesForEvidence
             && _setup.Evidence.Keep(new DoubleProcess(proof.From, proof.Instance, rival.Value)))
             _log.Warning("two processes use the key of {0}: stop one of them; if you know of one only, the key is stolen", Label(link));
-        Publish();
+        Publish(toShowHistory: DueForEnds(TimeSpan.Zero));
     }
 
     private static string Label(Link link) => NodeOwners.Of(Context.System).Label(link.Address.Replica);
@@ -228,7 +241,8 @@ internal sealed class PeersActor : UntypedActor, IWithTimers
         : _setup.Verify(proof.From, StatementOf(proof), proof.Signature) ? null
         : LinkRefusal.BadSignature;
 
-    private byte[] StatementOf(LinkProof proof) => SignedBytes.LinkProof(Chain, proof.From, Me, proof.Nonce, proof.Token, proof.Instance);
+    private byte[] StatementOf(LinkProof proof) =>
+        SignedBytes.LinkProof(Chain, proof.From, Me, proof.Nonce, proof.Token, proof.Instance, proof.History);
 
     /// <summary>Sends at most one challenge per interval, reusing the nonce until a proof arrives.</summary>
     private void Challenge(Link link)
@@ -240,13 +254,13 @@ internal sealed class PeersActor : UntypedActor, IWithTimers
         var signature = _setup.Signer.Sign(SignedBytes.Hello(Chain, Me, peer, nonce, link.OwnInstance));
         if (signature == Signature.None)
             return;
-        link.Target.Tell(
-            WireEncoder.Encode(new Hello(Me, peer, link.OwnInstance, nonce, Hello.CurrentVersion, signature)), ActorRefs.NoSender);
+        var hello = new Hello(Me, peer, link.OwnInstance, nonce, Hello.CurrentVersion, signature) { AsksHistory = true };
+        link.Target.Tell(WireEncoder.Encode(hello), ActorRefs.NoSender);
     }
 
-    private void Publish(ReplicaId? nextResend = null)
+    private void Publish(ReplicaId? nextResend = null, IReadOnlyList<ReplicaId>? toShowHistory = null)
     {
-        var changed = new PeersChanged(Snapshot()) { NextResend = nextResend };
+        var changed = new PeersChanged(Snapshot()) { NextResend = nextResend, ToShowHistory = toShowHistory ?? [] };
         _setup.Published(changed.Peers);
         foreach (var subscriber in _subscribers)
             subscriber.Tell(changed);
@@ -288,6 +302,9 @@ internal sealed class PeersActor : UntypedActor, IWithTimers
 
         internal LinkFeatures Features { get; init; }
 
+        /// <summary>The history id of the latest known epoch.</summary>
+        internal Digest History { get; init; }
+
         internal Func<ObserverNodes> Observers { get; init; } = () => ObserverNodes.None;
     }
 
@@ -300,7 +317,11 @@ internal sealed class PeersActor : UntypedActor, IWithTimers
         IReadOnlyList<PeerAddress> Peers,
         IReadOnlyCollection<ReplicaId> Renewed,
         IReplicaSigner Signer,
-        Func<ReplicaId, ReadOnlyMemory<byte>, Signature, bool> Verify);
+        Func<ReplicaId, ReadOnlyMemory<byte>, Signature, bool> Verify)
+    {
+        /// <inheritdoc cref="Setup.History"/>
+        public Digest History { get; init; }
+    }
 
     /// <summary>Reports a disconnect.</summary>
     internal sealed record ConnectionEnded(ReplicaId Peer);

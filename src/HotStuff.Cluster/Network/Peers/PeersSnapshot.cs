@@ -12,12 +12,18 @@ internal sealed record PeerAddress(ReplicaId Replica, string Host, int Port);
 
 /// <summary>State of the link to a peer.</summary>
 /// <param name="Address">The peer's address.</param>
-/// <param name="Target">Its entry actor, valid even without a connection.</param>
+/// <param name="Entry">Its entry actor, valid even without a connection.</param>
 /// <param name="Proven">Whether it is authenticated.</param>
 /// <param name="Expected">Its token, valid once it is authenticated.</param>
 /// <param name="Own">Our token for this peer.</param>
-internal sealed record PeerLink(PeerAddress Address, IActorRef Target, bool Proven, UInt128 Expected, UInt128 Own)
+internal sealed record PeerLink(PeerAddress Address, IActorRef Entry, bool Proven, UInt128 Expected, UInt128 Own)
 {
+    /// <summary>Where to send messages. Only the exchange of epochs' ends uses <see cref="Entry"/> instead.</summary>
+    public IActorRef Target => IsForeign ? ActorRefs.Nobody : Entry;
+
+    /// <summary>Whether the peer's proof has named another history than this node's. One of the two has not followed a restore.</summary>
+    internal bool IsForeign { get; init; }
+
     /// <summary>Whether the peer never connected or has disconnected.</summary>
     internal bool IsDisconnected { get; init; }
 
@@ -25,7 +31,10 @@ internal sealed record PeerLink(PeerAddress Address, IActorRef Target, bool Prov
     /// Whether the peer has authenticated since its last disconnect. <see cref="Proven"/> outlives the peer's process, and a process with
     /// any key can accept a connection at its address.
     /// </summary>
-    internal bool IsUp => Proven && !IsDisconnected;
+    internal bool IsPresent => Proven && !IsDisconnected;
+
+    /// <summary>Whether the peer is present, and in this node's history.</summary>
+    internal bool IsUp => IsPresent && !IsForeign;
 
     /// <summary>The signature that covers <see cref="Expected"/>.</summary>
     internal IdentityProof? Identity { get; init; }
@@ -68,14 +77,15 @@ internal sealed class PeersSnapshot
         .Where(link => link.IsUp)
         .ToDictionary(link => link.Address.Replica, link => link.Features.HasFlag(LinkFeatures.Lanes) ? PeerLanes.Reads : PeerLanes.Whole);
 
-    internal IEnumerable<ReplicaId> Lost => Links.Where(link => link.IsDisconnected).Select(link => link.Address.Replica);
+    internal IEnumerable<ReplicaId> Lost => Links.Where(link => link.IsDisconnected || link.IsForeign).Select(link => link.Address.Replica);
 
     /// <summary>
-    /// Whether the sender is authenticated and its token, if required, matches. Signatures are verified elsewhere. <see cref="Hello"/> and
-    /// <see cref="LinkProof"/> bypass this check.
+    /// Whether the sender is authenticated and its token, if required, matches. A peer in another history may only send the ends of epochs,
+    /// and ask for them. Signatures are verified elsewhere. <see cref="Hello"/> and <see cref="LinkProof"/> bypass this check.
     /// </summary>
     public bool Accepts(PeerMessage message) =>
-        Find(message.From) is { Proven: true } link && (message.LinkToken is not { } token || token == link.Expected);
+        Find(message.From) is { Proven: true } link && (message.LinkToken is not { } token || token == link.Expected)
+        && (!link.IsForeign || message is ProtocolMessage { Message: EpochEnd or Inquiry { Floor.Number: 0 } });
 }
 
 /// <summary>Notification sent on subscription and whenever a link changes.</summary>
@@ -85,18 +95,13 @@ internal sealed record PeersChanged(PeersSnapshot Peers)
     /// <summary>The peer that is next to be resent this replica's certificates; null on a link change.</summary>
     internal ReplicaId? NextResend { get; init; }
 
+    /// <summary>The peers that are now to be shown which history is this node's, because they have not named it.</summary>
+    internal IReadOnlyList<ReplicaId> ToShowHistory { get; init; } = [];
+
     /// <summary>Authenticated peers that may lack certificates.</summary>
     internal IEnumerable<ReplicaId> ToCatchUp(PeersSnapshot before) => Peers.Links
         .Where(link => link.IsUp)
         .Where(link => link.Address.Replica == NextResend || IsNew(link, before))
-        .Select(link => link.Address.Replica);
-
-    /// <summary>
-    /// All observers at each resend, and each one as it connects. An observer in an abandoned history cannot verify this one's messages, so
-    /// on a busy chain it closes the connection long before the next resend.
-    /// </summary>
-    internal IEnumerable<ReplicaId> ObserversToRemind(PeersSnapshot before) => Peers.ConnectedObservers
-        .Where(link => NextResend is not null || IsNew(link, before))
         .Select(link => link.Address.Replica);
 
     private static bool IsNew(PeerLink link, PeersSnapshot before) =>

@@ -95,18 +95,19 @@ namespace HotStuff.Network.Wire {
             "YXRlbWVudBgBIAEoCzIcLmhvdHN0dWZmLkNvbXBsYWludFN0YXRlbWVudBIN",
             "CgVzaGFyZRgCIAEoDCJPCg5TaWduZWRQcm9wb3NhbBIqCglzdGF0ZW1lbnQY",
             "ASABKAsyFy5ob3RzdHVmZi5Wb3RlU3RhdGVtZW50EhEKCXNpZ25hdHVyZRgC",
-            "IAEoDCJmCgVIZWxsbxIMCgRmcm9tGAEgASgNEhAKCGluc3RhbmNlGAIgASgM",
+            "IAEoDCJ8CgVIZWxsbxIMCgRmcm9tGAEgASgNEhAKCGluc3RhbmNlGAIgASgM",
             "Eg0KBW5vbmNlGAMgASgMEg8KB3ZlcnNpb24YBCABKA0SCgoCdG8YBSABKA0S",
-            "EQoJc2lnbmF0dXJlGAYgASgMInoKCUxpbmtQcm9vZhIMCgRmcm9tGAEgASgN",
-            "EgoKAnRvGAIgASgNEg0KBW5vbmNlGAMgASgMEg0KBXRva2VuGAQgASgMEhAK",
-            "CGluc3RhbmNlGAUgASgMEhEKCXNpZ25hdHVyZRgGIAEoDBIQCghmZWF0dXJl",
-            "cxgHIAEoDSKCAQoGU3ByZWFkEg8KB21lc3NhZ2UYASABKAwSDAoEZnJvbRgC",
-            "IAEoDRINCgV0b2tlbhgDIAEoDBI3ChFlbnRyeV9jZXJ0aWZpY2F0ZRgEIAEo",
-            "CzIcLmhvdHN0dWZmLlRpbWVvdXRDZXJ0aWZpY2F0ZRIRCglzaWduYXR1cmUY",
-            "BSABKAwicgoJQ2hlY2tzdW1zEg0KBXRva2VuGAEgASgMEgwKBGZyb20YAiAB",
-            "KA0SEwoLd2FudGVkX2Zyb20YAyABKAQSFAoMd2FudGVkX2NvdW50GAQgASgN",
-            "Eg0KBWZpcnN0GAUgASgEEg4KBnZhbHVlcxgGIAEoDEIYqgIVSG90U3R1ZmYu",
-            "TmV0d29yay5XaXJlYgZwcm90bzM="));
+            "EQoJc2lnbmF0dXJlGAYgASgMEhQKDGFza3NfaGlzdG9yeRgHIAEoCCKLAQoJ",
+            "TGlua1Byb29mEgwKBGZyb20YASABKA0SCgoCdG8YAiABKA0SDQoFbm9uY2UY",
+            "AyABKAwSDQoFdG9rZW4YBCABKAwSEAoIaW5zdGFuY2UYBSABKAwSEQoJc2ln",
+            "bmF0dXJlGAYgASgMEhAKCGZlYXR1cmVzGAcgASgNEg8KB2hpc3RvcnkYCCAB",
+            "KAwiggEKBlNwcmVhZBIPCgdtZXNzYWdlGAEgASgMEgwKBGZyb20YAiABKA0S",
+            "DQoFdG9rZW4YAyABKAwSNwoRZW50cnlfY2VydGlmaWNhdGUYBCABKAsyHC5o",
+            "b3RzdHVmZi5UaW1lb3V0Q2VydGlmaWNhdGUSEQoJc2lnbmF0dXJlGAUgASgM",
+            "InIKCUNoZWNrc3VtcxINCgV0b2tlbhgBIAEoDBIMCgRmcm9tGAIgASgNEhMK",
+            "C3dhbnRlZF9mcm9tGAMgASgEEhQKDHdhbnRlZF9jb3VudBgEIAEoDRINCgVm",
+            "aXJzdBgFIAEoBBIOCgZ2YWx1ZXMYBiABKAxCGKoCFUhvdFN0dWZmLk5ldHdv",
+            "cmsuV2lyZWIGcHJvdG8z"));
       descriptor = pbr::FileDescriptor.FromGeneratedCode(descriptorData,
           new pbr::FileDescriptor[] { },
           new pbr::GeneratedClrTypeInfo(null, null, new pbr::GeneratedClrTypeInfo[] {
@@ -138,8 +139,8 @@ namespace HotStuff.Network.Wire {
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.Network.Wire.Recollection), global::HotStuff.Network.Wire.Recollection.Parser, new[]{ "Token", "From", "Number", "Signer", "Vote", "Complaint", "Proposal", "HighQc", "HighTc", "KnowsItsVotes" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.Network.Wire.SignedComplaint), global::HotStuff.Network.Wire.SignedComplaint.Parser, new[]{ "Statement", "Share" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.Network.Wire.SignedProposal), global::HotStuff.Network.Wire.SignedProposal.Parser, new[]{ "Statement", "Signature" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.Network.Wire.Hello), global::HotStuff.Network.Wire.Hello.Parser, new[]{ "From", "Instance", "Nonce", "Version", "To", "Signature" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.Network.Wire.LinkProof), global::HotStuff.Network.Wire.LinkProof.Parser, new[]{ "From", "To", "Nonce", "Token", "Instance", "Signature", "Features" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.Network.Wire.Hello), global::HotStuff.Network.Wire.Hello.Parser, new[]{ "From", "Instance", "Nonce", "Version", "To", "Signature", "AsksHistory" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.Network.Wire.LinkProof), global::HotStuff.Network.Wire.LinkProof.Parser, new[]{ "From", "To", "Nonce", "Token", "Instance", "Signature", "Features", "History" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.Network.Wire.Spread), global::HotStuff.Network.Wire.Spread.Parser, new[]{ "Message", "From", "Token", "EntryCertificate", "Signature" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.Network.Wire.Checksums), global::HotStuff.Network.Wire.Checksums.Parser, new[]{ "Token", "From", "WantedFrom", "WantedCount", "First", "Values" }, null, null, null, null)
           }));
@@ -9521,6 +9522,7 @@ namespace HotStuff.Network.Wire {
       version_ = other.version_;
       to_ = other.to_;
       signature_ = other.signature_;
+      asksHistory_ = other.asksHistory_;
       _unknownFields = pb::UnknownFieldSet.Clone(other._unknownFields);
     }
 
@@ -9608,6 +9610,21 @@ namespace HotStuff.Network.Wire {
       }
     }
 
+    /// <summary>Field number for the "asks_history" field.</summary>
+    public const int AsksHistoryFieldNumber = 7;
+    private bool asksHistory_;
+    /// <summary>
+    /// 0.6.0 does not, and cannot verify a proof that names a history
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public bool AsksHistory {
+      get { return asksHistory_; }
+      set {
+        asksHistory_ = value;
+      }
+    }
+
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public override bool Equals(object other) {
@@ -9629,6 +9646,7 @@ namespace HotStuff.Network.Wire {
       if (Version != other.Version) return false;
       if (To != other.To) return false;
       if (Signature != other.Signature) return false;
+      if (AsksHistory != other.AsksHistory) return false;
       return Equals(_unknownFields, other._unknownFields);
     }
 
@@ -9642,6 +9660,7 @@ namespace HotStuff.Network.Wire {
       if (Version != 0) hash ^= Version.GetHashCode();
       if (To != 0) hash ^= To.GetHashCode();
       if (Signature.Length != 0) hash ^= Signature.GetHashCode();
+      if (AsksHistory != false) hash ^= AsksHistory.GetHashCode();
       if (_unknownFields != null) {
         hash ^= _unknownFields.GetHashCode();
       }
@@ -9684,6 +9703,10 @@ namespace HotStuff.Network.Wire {
         output.WriteRawTag(50);
         output.WriteBytes(Signature);
       }
+      if (AsksHistory != false) {
+        output.WriteRawTag(56);
+        output.WriteBool(AsksHistory);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(output);
       }
@@ -9718,6 +9741,10 @@ namespace HotStuff.Network.Wire {
         output.WriteRawTag(50);
         output.WriteBytes(Signature);
       }
+      if (AsksHistory != false) {
+        output.WriteRawTag(56);
+        output.WriteBool(AsksHistory);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(ref output);
       }
@@ -9745,6 +9772,9 @@ namespace HotStuff.Network.Wire {
       }
       if (Signature.Length != 0) {
         size += 1 + pb::CodedOutputStream.ComputeBytesSize(Signature);
+      }
+      if (AsksHistory != false) {
+        size += 1 + 1;
       }
       if (_unknownFields != null) {
         size += _unknownFields.CalculateSize();
@@ -9775,6 +9805,9 @@ namespace HotStuff.Network.Wire {
       }
       if (other.Signature.Length != 0) {
         Signature = other.Signature;
+      }
+      if (other.AsksHistory != false) {
+        AsksHistory = other.AsksHistory;
       }
       _unknownFields = pb::UnknownFieldSet.MergeFrom(_unknownFields, other._unknownFields);
     }
@@ -9819,6 +9852,10 @@ namespace HotStuff.Network.Wire {
             Signature = input.ReadBytes();
             break;
           }
+          case 56: {
+            AsksHistory = input.ReadBool();
+            break;
+          }
         }
       }
     #endif
@@ -9860,6 +9897,10 @@ namespace HotStuff.Network.Wire {
           }
           case 50: {
             Signature = input.ReadBytes();
+            break;
+          }
+          case 56: {
+            AsksHistory = input.ReadBool();
             break;
           }
         }
@@ -9911,6 +9952,7 @@ namespace HotStuff.Network.Wire {
       instance_ = other.instance_;
       signature_ = other.signature_;
       features_ = other.features_;
+      history_ = other.history_;
       _unknownFields = pb::UnknownFieldSet.Clone(other._unknownFields);
     }
 
@@ -10016,6 +10058,21 @@ namespace HotStuff.Network.Wire {
       }
     }
 
+    /// <summary>Field number for the "history" field.</summary>
+    public const int HistoryFieldNumber = 8;
+    private pb::ByteString history_ = pb::ByteString.Empty;
+    /// <summary>
+    /// 32 bytes, if the challenge has asked for it
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public pb::ByteString History {
+      get { return history_; }
+      set {
+        history_ = pb::ProtoPreconditions.CheckNotNull(value, "value");
+      }
+    }
+
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public override bool Equals(object other) {
@@ -10038,6 +10095,7 @@ namespace HotStuff.Network.Wire {
       if (Instance != other.Instance) return false;
       if (Signature != other.Signature) return false;
       if (Features != other.Features) return false;
+      if (History != other.History) return false;
       return Equals(_unknownFields, other._unknownFields);
     }
 
@@ -10052,6 +10110,7 @@ namespace HotStuff.Network.Wire {
       if (Instance.Length != 0) hash ^= Instance.GetHashCode();
       if (Signature.Length != 0) hash ^= Signature.GetHashCode();
       if (Features != 0) hash ^= Features.GetHashCode();
+      if (History.Length != 0) hash ^= History.GetHashCode();
       if (_unknownFields != null) {
         hash ^= _unknownFields.GetHashCode();
       }
@@ -10098,6 +10157,10 @@ namespace HotStuff.Network.Wire {
         output.WriteRawTag(56);
         output.WriteUInt32(Features);
       }
+      if (History.Length != 0) {
+        output.WriteRawTag(66);
+        output.WriteBytes(History);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(output);
       }
@@ -10136,6 +10199,10 @@ namespace HotStuff.Network.Wire {
         output.WriteRawTag(56);
         output.WriteUInt32(Features);
       }
+      if (History.Length != 0) {
+        output.WriteRawTag(66);
+        output.WriteBytes(History);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(ref output);
       }
@@ -10166,6 +10233,9 @@ namespace HotStuff.Network.Wire {
       }
       if (Features != 0) {
         size += 1 + pb::CodedOutputStream.ComputeUInt32Size(Features);
+      }
+      if (History.Length != 0) {
+        size += 1 + pb::CodedOutputStream.ComputeBytesSize(History);
       }
       if (_unknownFields != null) {
         size += _unknownFields.CalculateSize();
@@ -10199,6 +10269,9 @@ namespace HotStuff.Network.Wire {
       }
       if (other.Features != 0) {
         Features = other.Features;
+      }
+      if (other.History.Length != 0) {
+        History = other.History;
       }
       _unknownFields = pb::UnknownFieldSet.MergeFrom(_unknownFields, other._unknownFields);
     }
@@ -10247,6 +10320,10 @@ namespace HotStuff.Network.Wire {
             Features = input.ReadUInt32();
             break;
           }
+          case 66: {
+            History = input.ReadBytes();
+            break;
+          }
         }
       }
     #endif
@@ -10292,6 +10369,10 @@ namespace HotStuff.Network.Wire {
           }
           case 56: {
             Features = input.ReadUInt32();
+            break;
+          }
+          case 66: {
+            History = input.ReadBytes();
             break;
           }
         }
@@ -11065,4 +11146,4 @@ namespace HotStuff.Network.Wire {
 }
 
 #endregion Designer generated code
-// 6f8d6b1e8d844816d69e024c3ca5613d22ac8460effaf7aa6040f9f581e6b941 src/HotStuff.Cluster/Network/proto/hotstuff.proto
+// 09c536b71f1ebf85eb3595f76b01889e2fc53d89267f57e1c7c4e332c932e6b0 src/HotStuff.Cluster/Network/proto/hotstuff.proto

@@ -92,10 +92,10 @@ internal sealed record Deployment(
         Console.Out.WriteLine($"next{where}:\n  {string.Join("\n  ", next)}");
         if (IsUsedInPlace)
             return;
-        var address = machine.Validator.Address;
-        Console.Out.WriteLine(
-            "then, only if the chain is new, once for each replica:\n"
-            + $"  hotstuff pbm --dir {quoted}/{Operator} {address.At(address.Ports.Command)} hotstuff found");
+        Console.Out.WriteLine($"then, only if the chain is new, on {Genesis.Committee.OneHonest} of its replicas:");
+        Console.Out.WriteLine(IsKubernetes
+            ? "  the last step of \"Use Kubernetes\" in docs/deploy/production.md, which founds it with 'hotstuff pbm hotstuff found'"
+            : $"  hotstuff pbm --dir {quoted}/{Operator} --replica {machine.Validator.Replica.Index} hotstuff found");
     }
 
     /// <summary>Shell commands that start a replica: as services, or in a local terminal.</summary>

@@ -78,7 +78,8 @@ internal sealed record ValidatorChanges
                 $"--hsm-keys names the keys of one replica, but {rotated.Count + generated} get new keys; draft an epoch for each");
         }
 
-        var observerKeys = joining[voting..].ConvertAll(one => ReplicaKeys.Generate(current.ChainId, suite, one.Replica, Token).OfNewReplica());
+        var observerKeys = joining[voting..]
+            .ConvertAll(one => ReplicaKeys.Generate(current.ChainId, suite, one.Replica, Token).OfNewReplica());
         var members = needsKeys ? MemberKeys.Make(current, staying, renewed, Token) : null;
         return new DraftedValidators(
             members,

@@ -11,7 +11,10 @@ internal sealed class PaceCheck(NodeWorld world)
 
     // These faults never end, or change the committee, and may cost time of their own.
     private static readonly string[] Lasting =
-        ["byzantine", "liars", "clients", "stale", "reconfigure", NodeFaults.Member, NodeFaults.LifeCycle, NodeFaults.Disaster];
+    [
+        "byzantine", "liars", "clients", "stale", "reconfigure",
+        NodeFaults.Member, NodeFaults.LifeCycle, NodeFaults.Disaster, NodeFaults.Salvage,
+    ];
 
     private LostTime? _lost;
 

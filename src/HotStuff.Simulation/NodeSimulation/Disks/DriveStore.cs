@@ -20,6 +20,8 @@ internal sealed class DriveStore : IReplicaStore
         drive.WasStoppedCleanly = false;
     }
 
+    public Durability Durability { get; init; } = Durability.Fsync;
+
     public Action<Block> Committed { get; init; } = _ => { };
 
     /// <summary>Called before the committed blocks below a height are deleted.</summary>
@@ -63,7 +65,7 @@ internal sealed class DriveStore : IReplicaStore
     public void Persist(SafetyRecord record, params ReadOnlySpan<Block> blocks)
     {
         var copy = blocks.ToArray();
-        Write(store => store.Persist(record, copy), syncs: true);
+        Write(store => store.Persist(record, copy), syncs: Durability == Durability.Fsync);
     }
 
     public void Put(IReadOnlyList<Block> blocks)

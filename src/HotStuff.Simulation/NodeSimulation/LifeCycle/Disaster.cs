@@ -4,8 +4,11 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.NodeSimulation;
 
-/// <summary>All disks are lost under load, some time after a backup, and the owners bring the chain back from what survives.</summary>
-internal sealed class Disaster(NodeWorld world)
+/// <summary>
+/// All disks, or with <see cref="LifeEvent.Salvage"/> only their last writes, are lost under load, some time after a backup. The owners
+/// bring the chain back from what survives.
+/// </summary>
+internal sealed class Disaster(NodeWorld world, LifeEvent kind)
 {
     // Long enough for a hostile member to show all nodes what it has kept.
     private static readonly TimeSpan Exposure = TimeSpan.FromSeconds(3);
@@ -15,28 +18,41 @@ internal sealed class Disaster(NodeWorld world)
     private Genesis _distributed = world.Genesis;
     private ForgottenObserver? _forgotten;
     private bool _isClientTold;
+    private Drive? _oldDisk;
 
     private SimulatedProcess Process => _backups.Process;
 
+    private bool KeepsDisks => kind == LifeEvent.Salvage;
+
+    // The data directories would have the epochs that are to be lost.
+    private Mishap Mishap => KeepsDisks && world.Plan.LosesEpochs ? Mishap.None : world.Plan.Mishap;
+
+    /// <summary>The validator that misses the restore, as one of the f. A member's old disk could lead it into lost blocks.</summary>
+    private SimulatedNode? Absent => world.Plan.Latecomer == Latecomer.None || world.Member is { StartsWithOldDisk: true }
+        ? null
+        : world.Operator.Validators.FirstOrDefault(node => !node.IsByzantine && world.Plan.Victims.Contains(node.Id.Index));
+
     public Task RunAsync() => Process.Run(async () =>
     {
-        var copies = new SurvivingCopies(world, Process);
+        var copies = new SurvivingCopies(
+            world, Process, KeepsDisks ? Survivors.DataDirectory | Survivors.Everywhere | Survivors.WithoutBackup : world.Plan.Survivors);
         await copies.AddObserverAsync();
         _forgotten = world.Plan.ForgetsObserver ? new ForgottenObserver(world, copies.Observer!) : null;
         var nodes = world.Nodes.Where(node => !node.HasLeft && node != _forgotten?.Node).ToList();
         _signatures.Record(nodes);
+        _oldDisk = world.Plan.Latecomer == Latecomer.OldDisk ? Absent?.Drive.BackUp() : null;
         var backup = await _backups.TakeAsync();
         // No restore brings back the blocks below the backup's checkpoint, so the archives must have them before the loss.
-        if (world.Archives is { } archives)
+        if (world.Archives is { } archives && backup.Committed.Height > Height.Genesis)
             await archives.AuditAsync(Process);
         var site = new NewSite(world, nodes);
         await using var survivor = new ReconnectingClient(
             site.OptionsOf(Process, backup.Epochs) with { HistoryChanged = _ => _isClientTold = true });
         await SubmitAsync(survivor);
         _distributed = world.Operator.Distributed;
-        for (var lost = 0; world.Plan.Mishap == Mishap.LostEpoch && lost < world.Plan.LostEpochs; lost++)
+        for (var lost = 0; Mishap == Mishap.LostEpoch && lost < world.Plan.LostEpochs; lost++)
             await world.Operator.ChangeAsync("an epoch that will be lost", NextEpoch.Draft(world.Operator.Current));
-        if (world.Plan.Mishap == Mishap.WithdrawnRestore && world.Member is { } member)
+        if (Mishap == Mishap.WithdrawnRestore && world.Member is { } member)
         {
             member.KeepOffering(new UnusedRestore(world, member.Node.Id, backup, _backups.NewId(backup)));
             await Process.Delay(Exposure);
@@ -44,7 +60,7 @@ internal sealed class Disaster(NodeWorld world)
             await SubmitAsync(survivor);
         }
 
-        if (world.Plan.Mishap == Mishap.RepeatedRestore)
+        if (Mishap == Mishap.RepeatedRestore)
         {
             await LoseAndRestoreAsync(nodes, copies, backup, site, survivor);
             await Process.Delay(Exposure);
@@ -57,9 +73,12 @@ internal sealed class Disaster(NodeWorld world)
         List<SimulatedNode> nodes, SurvivingCopies copies, Backup backup, NewSite site, ReconnectingClient survivor)
     {
         await world.Workload.WorkAsync(Process, world.Plan.LostBlocks);
+        if (_forgotten is not null)
+            await _forgotten.CatchUpAsync(Process);
         _isClientTold = false;
         var starts = await LoseAsync(nodes, copies, backup);
         backup = copies.Combine(nodes, backup);
+        world.Operator.RollBackTo(backup.Last.Epoch, _distributed);
         site.MoveIn();
         await RestoreAsync(nodes, backup);
         starts.ForEach(start => start());
@@ -82,7 +101,7 @@ internal sealed class Disaster(NodeWorld world)
     /// <summary>Returns the actions that start the nodes again.</summary>
     private async Task<List<Action>> LoseAsync(List<SimulatedNode> nodes, SurvivingCopies copies, Backup backup)
     {
-        world.Note($"all disks are lost at height {world.Chain.Height.Number}");
+        world.Note($"{(KeepsDisks ? "all machines lose their power" : "all disks are lost")} at height {world.Chain.Height.Number}");
         world.Workload.Interrupt();
         world.Member?.KeepDisk();
         var starts = nodes.FindAll(node => node != copies.Observer).ConvertAll(node => node.ShutDown(losesPower: true));
@@ -95,19 +114,29 @@ internal sealed class Disaster(NodeWorld world)
     private async Task RestoreAsync(List<SimulatedNode> nodes, Backup backup)
     {
         world.Chain.RollBackTo(backup);
-        world.Operator.RollBackTo(backup.Last.Epoch, _distributed);
         _signatures.Compare(nodes);
         if (RestoreChecks.WhyNotRunning(backup, await _backups.AskStatusAsync()) is null)
             world.Fail(Checks.Restores, "a replica may be restored as if the chain were running");
-        var restores = nodes.Where(node => node != world.Member?.Node || !world.Member.StartsWithOldDisk)
+        var absent = Absent;
+        if (absent is not null)
+            MissRestore(absent, backup);
+        var restores = nodes.Where(node => node != absent && (node != world.Member?.Node || !world.Member.StartsWithOldDisk))
             .Select(node => (Node: node, Id: _backups.NewId(backup))).ToList();
-        var salvage = world.Operator.Salvage(backup, restores.Select(one => one.Id), absent: world.Member?.Node.Id);
+        var salvage = world.Operator.Salvage(backup, restores.Select(one => one.Id), absent: [world.Member?.Node, absent]);
         world.Operator.Begin(salvage);
         foreach (var (node, id) in restores)
         {
             _backups.Restore(node, backup, id);
             _backups.Complete(node, id, salvage);
         }
+    }
+
+    private void MissRestore(SimulatedNode node, Backup backup)
+    {
+        var disk = _oldDisk?.Blocks.CommittedHeight <= backup.Committed.Height ? _oldDisk.BackUp() : null;
+        world.Note($"{node.Id} misses the restore, and gets {(disk is null ? "an empty" : "an old")} disk");
+        world.Count(disk is null ? "latecomers with an empty disk" : "latecomers with an old disk");
+        node.Drive = disk ?? new Drive(world.Genesis.ChainId);
     }
 
     private async Task ResumeAsync(ReconnectingClient survivor, Backup backup)
@@ -119,7 +148,7 @@ internal sealed class Disaster(NodeWorld world)
         world.Chain.Resume();
         if (world.Workload.CanResume)
             world.Workload.Start();
-        world.Count("disasters");
+        world.Count(KeepsDisks ? "salvages" : "disasters");
     }
 
     private Task<CommandResult> SubmitAsync(ReconnectingClient client) =>

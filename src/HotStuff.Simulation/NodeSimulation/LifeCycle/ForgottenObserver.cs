@@ -1,6 +1,6 @@
 namespace HotStuff.NodeSimulation;
 
-/// <summary>An observer that the owners leave running in an epoch that a <see cref="Disaster"/> loses. It must notice, and stop.</summary>
+/// <summary>An observer that the owners leave running with blocks that a <see cref="Disaster"/> loses. It must notice, and stop.</summary>
 internal sealed class ForgottenObserver(NodeWorld world, SimulatedNode node)
 {
     private const int Callers = 8;
@@ -11,7 +11,14 @@ internal sealed class ForgottenObserver(NodeWorld world, SimulatedNode node)
 
     public SimulatedNode Node => node;
 
-    /// <summary>Keeps the chain busy until the observer stops. It cannot verify that traffic, and closes its connections.</summary>
+    /// <summary>An observer without lost blocks would simply follow the restore.</summary>
+    public Task CatchUpAsync(SimulatedProcess process)
+    {
+        var height = world.Chain.Height;
+        return world.WaitAsync(process, () => node.Drive.Blocks.CommittedHeight >= height ? null : "the forgotten observer to catch up");
+    }
+
+    /// <summary>Keeps the chain busy until the observer stops, so that blocks compete with the proof of the restore.</summary>
     public void KeepBusy(SimulatedProcess process, Func<Task> submit)
     {
         node.Expects = error => _hasStopped |= error.Contains("blocks that the chain has abandoned", StringComparison.Ordinal);

@@ -26,7 +26,7 @@ internal sealed class LifeCycle(NodeWorld world, PlannedFault fault, Dice dice)
         foreach (var (index, next) in events.Index())
         {
             // Replicas prune below the checkpoint before the last one, so after two the absent replica needs a snapshot.
-            var checkpoints = next == LifeEvent.Disaster || index == events.Count - 1 ? 2 : 1;
+            var checkpoints = next is LifeEvent.Disaster or LifeEvent.Salvage || index == events.Count - 1 ? 2 : 1;
             Enqueue(next);
             Owners.Enqueue($"the work after the event {next}", () => LeaveOneBehindAsync(checkpoints));
         }
@@ -51,7 +51,7 @@ internal sealed class LifeCycle(NodeWorld world, PlannedFault fault, Dice dice)
             LifeEvent.Observers when Current.Observers.IsEmpty => new ObserverNodeFaults(world, fault, dice).AddAsync(),
             LifeEvent.Upgrade when Current.StateMachineVersion < world.Workload.LatestVersion => UpgradeAsync(),
             LifeEvent.Backup => new BackupOperator(world).TakeAsync(),
-            LifeEvent.Disaster when world.Workload.CanResume => new Disaster(world).RunAsync(),
+            LifeEvent.Disaster or LifeEvent.Salvage when world.Workload.CanResume => new Disaster(world, next).RunAsync(),
             _ => Task.CompletedTask,
         };
     }

@@ -15,4 +15,7 @@ internal enum LifeEvent
 
     /// <summary>All disks are lost, and the chain is restored from a backup.</summary>
     Disaster,
+
+    /// <summary>All machines lose their power and their last writes, and the chain is restored from their data directories.</summary>
+    Salvage,
 }

@@ -103,13 +103,13 @@ internal sealed class Operator
         activated();
     });
 
-    /// <summary>Drafts the salvage of these restores, and adds the approvals of all validators but one.</summary>
-    public VerifiedSalvage Salvage(ProvenHistory history, IEnumerable<RestoreId> restores, ReplicaId? absent)
+    /// <summary>Drafts the salvage of these restores, and adds the approvals of all validators but the absent ones.</summary>
+    public VerifiedSalvage Salvage(ProvenHistory history, IEnumerable<RestoreId> restores, SimulatedNode?[] absent)
     {
         var current = history.Epochs.Latest;
         var draft = NextEpoch.Draft(current, salvage: Consensus.Salvage.Of(history.Certificate, new(restores.Select(id => id.Nonce))));
         var moved = Distributed.Moves.NotListedIn(current.Terms).ListIn(draft, current);
-        return current.Validators.Where(one => one.Replica != absent).Aggregate(
+        return current.Validators.Where(one => !absent.Any(node => node?.Id == one.Replica)).Aggregate(
             VerifiedSalvage.Of(history.Epochs, history.Last, moved), (salvage, validator) => salvage.Approve(KeysOf(validator)));
     }
 

@@ -4,7 +4,7 @@ using HotStuff.Storage;
 namespace HotStuff.NodeSimulation;
 
 /// <summary>Combines the copies that survive a <see cref="Disaster"/>, as <c>hotstuff restore</c> does, and checks the result.</summary>
-internal sealed class SurvivingCopies(NodeWorld world, SimulatedProcess process)
+internal sealed class SurvivingCopies(NodeWorld world, SimulatedProcess process, Survivors survivors)
 {
     // The observer's archive catches up meanwhile.
     private static readonly TimeSpan ReactionTime = TimeSpan.FromSeconds(3);
@@ -65,9 +65,10 @@ internal sealed class SurvivingCopies(NodeWorld world, SimulatedProcess process)
     /// <summary>Call it when all nodes are down.</summary>
     public Backup Combine(List<SimulatedNode> nodes, Backup old)
     {
-        if (world.Plan.Survivors == Survivors.None)
+        if (survivors == Survivors.None)
             return old;
-        AddDisks(nodes.FindAll(node => !node.IsByzantine));
+        var owners = nodes.FindAll(node => !node.IsByzantine);
+        (Has(Survivors.Everywhere) ? owners : [Dice.Pick(owners)]).ForEach(AddDisks);
         var own = CopyOf("the old backup", Write(old));
         // The members remember their epochs, so a copy from before an earlier restore does not stop this one.
         var options = new RestoreOptions { Trusted = own, Own = new() { Reached = old.Epochs } };
@@ -96,16 +97,15 @@ internal sealed class SurvivingCopies(NodeWorld world, SimulatedProcess process)
         return file;
     }
 
-    private bool Has(Survivors what) => world.Plan.Survivors.HasFlag(what);
+    private bool Has(Survivors what) => survivors.HasFlag(what);
 
     private ChainCopy CopyOf(string name, Stream backup) =>
         ChainCopy.Read(name, copy => copy.AddBackup(backup, world.Genesis, WorkProgress.None));
 
     private RestorePlan Plan(RestoreOptions options) => new(world.Genesis, [.. _copies], options, WorkProgress.None);
 
-    private void AddDisks(List<SimulatedNode> honest)
+    private void AddDisks(SimulatedNode owner)
     {
-        var owner = Dice.Pick(honest);
         if (Has(Survivors.DataDirectory))
             Add("data directories", CopyOf($"the disk of {owner.Id}", owner.Drive, world.Genesis), owner.Drive.Blocks.CommittedHeight);
         // Without an archive, the restore could skip blocks that the later audit needs.

@@ -20,5 +20,9 @@ internal enum Survivors
     /// <summary>They give up some of the blocks that the copies prove.</summary>
     EarlierHeight = 16,
 
+    /// <summary>All that a seed may choose.</summary>
     All = 31,
+
+    /// <summary>The data directories and archives survive on all machines, not only on one.</summary>
+    Everywhere = 32,
 }

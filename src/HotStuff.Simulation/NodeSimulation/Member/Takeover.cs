@@ -24,7 +24,7 @@ internal sealed class Takeover(NodeWorld world, SimulatedProcess process)
         return new OwnerList([new ListedOwner(id, Victim, [id, authority], [replica])]);
     }
 
-    /// <summary>Submits each forgery of a draft, such as a salvage or a move, before the owners submit the draft itself.</summary>
+    /// <summary>Submits each forgery of a draft, such as a move, before the owners submit the draft itself.</summary>
     public Task AttemptAsync(NextEpoch wanted) => process.Run(async () =>
     {
         var current = world.Operator.Current;

@@ -16,7 +16,7 @@ internal sealed class UnusedRestore
     public UnusedRestore(NodeWorld world, ReplicaId sender, Backup backup, RestoreId id)
     {
         (_world, _sender, _epoch) = (world, sender, backup.Epochs.Latest);
-        var salvage = world.Operator.Salvage(backup, [id], absent: null);
+        var salvage = world.Operator.Salvage(backup, [id], absent: []);
         (_change, _end) = (salvage.Next.ToChange(_epoch.Limits), salvage.ToHandover());
     }
 

@@ -157,6 +157,7 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
     {
         var store = new DriveStore(Drive, process)
         {
+            Durability = Settings.Durability,
             Committed = block => world.Chain.Committed(this, block),
             Deleting = below => world.Archives?.Of(this).NoteDeletion(below),
             Accused = Accusing + (evidence => world.Chain.Accused(this, evidence)),

@@ -10,6 +10,7 @@ namespace HotStuff.NodeSimulation;
 internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
 {
     public const string Disaster = "disaster";
+    public const string Salvage = "salvage";
     public const string LifeCycle = "lifecycle";
     public const string Member = "member";
     public const string Clock = "clock";
@@ -42,6 +43,7 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
         ("readers", Timing.Repeated, one => one.StallReader()),
         ("reconfigure", Timing.Repeated, one => one.Reconfigure()),
         ("upgrade", Timing.Once, one => one.Events.Enqueue(LifeEvent.Upgrade)),
+        (Salvage, Timing.Once, one => one.Events.EnqueueWithWork([LifeEvent.Salvage])),
         ("backup", Timing.Once, one => one.BackUp()),
         (Disaster, Timing.Once, one => one.Events.EnqueueWithWork([LifeEvent.Disaster])),
         ("observers", Timing.Once, one => one.Events.Enqueue(LifeEvent.Observers)),

@@ -98,6 +98,9 @@ internal sealed record NodePlan
     /// <summary>Whether an observer keeps running through a disaster, and the restore takes no copy from it.</summary>
     public bool ForgetsObserver { get; init; }
 
+    /// <summary>The disk with which one validator misses a restore, and joins the restored chain.</summary>
+    public Latecomer Latecomer { get; init; }
+
     /// <summary>How many epochs begin after the backup with <see cref="Mishap.LostEpoch"/>.</summary>
     public int LostEpochs { get; init; }
 
@@ -153,7 +156,8 @@ internal sealed record NodePlan
             IsTyped = isTyped,
             IsPlain = isPlain,
             HasAuthorities = isSigned && spec.Service is null && dice.Chance(350),
-            Durability = dice.Chance(850) ? Durability.Fsync : Durability.Os,
+            // With fsync, a power failure loses only the last commits, and no votes.
+            Durability = dice.Chance(faults.Exists(one => one.Kind == NodeFaults.Salvage) ? 200 : 850) ? Durability.Fsync : Durability.Os,
             OnDisk = isPlain || dice.Chance(300) ? 0 : (int)dice.Next(),
             SpreadAbove = dice.Pick([0, 1024, 1024, Defaults.SpreadAbove]),
             Latency = TimeSpan.FromMicroseconds(dice.Pick([100, 1000, 5000, 25_000])),
@@ -182,7 +186,11 @@ internal sealed record NodePlan
             LostEpochs = dice.Between(1, 2),
         };
         plan = NarrowPlan.Draw(dice, spec, plan);
-        return plan with { ActivatesEarly = NodeFaults.Names.All(spec.Faults.Contains) && dice.Chance(250) };
+        return plan with
+        {
+            ActivatesEarly = NodeFaults.Names.All(spec.Faults.Contains) && dice.Chance(250),
+            Latecomer = dice.Pick(Enum.GetValues<Latecomer>()),
+        };
     }
 
     public NodeSettings SettingsOf(ReplicaId replica) => Narrow is not null ? SimulatedDefaults : SimulatedDefaults with
@@ -207,7 +215,7 @@ internal sealed record NodePlan
         + $"durability {Durability}, states on disk 0b{OnDisk & ((1 << Math.Min(Replicas, 30)) - 1):b}, spread-above {SpreadAbove}, "
         + $"{Latency.TotalMicroseconds} us one way, faults end at {Healed.TotalSeconds} s";
 
-    private static bool NeedsPruning(PlannedFault fault) => fault.Kind is NodeFaults.LifeCycle or NodeFaults.Disaster;
+    private static bool NeedsPruning(PlannedFault fault) => fault.Kind is NodeFaults.LifeCycle or NodeFaults.Disaster or NodeFaults.Salvage;
 
     private static bool Fits(string protocol, int replicas) =>
         Configuration.GenesisRules.AllowedInsteadOf(protocol, replicas) is null;
@@ -222,7 +230,7 @@ internal sealed record NodePlan
             if (kind == NodeFaults.Absence && kinds.Length > 1 && dice.Chance(900))
                 continue;
             // These take as long as two or three.
-            if (kind is NodeFaults.LifeCycle or NodeFaults.Disaster && kinds.Length > 2 && dice.Chance(400))
+            if (kind is NodeFaults.LifeCycle or NodeFaults.Disaster or NodeFaults.Salvage && kinds.Length > 2 && dice.Chance(400))
                 continue;
             for (var times = NodeFaults.MayRepeat(kind) ? dice.Between(1, 3) : 1; times > 0; times--)
             {

@@ -250,11 +250,11 @@ internal sealed class NodeWorld
             Chain.Rehearse(Workload.CreateMachine(Operator.Epochs[^1].StateMachineVersion), Workload.CreateMachine(Workload.LatestVersion));
         if (Archives is not null)
             await Archives.AuditAsync(judge);
-        if (!Workload.CanResume && Plan.Faults.Any(fault => fault.Kind == NodeFaults.Disaster))
+        if (!Workload.CanResume && Plan.Faults.FirstOrDefault(fault => fault.Kind is NodeFaults.Disaster or NodeFaults.Salvage) is { } loss)
         {
             _waitingFor = "the chain to be restored";
             ExtendDeadline();
-            await new Disaster(this).RunAsync();
+            await new Disaster(this, loss.Kind == NodeFaults.Salvage ? LifeEvent.Salvage : LifeEvent.Disaster).RunAsync();
             await WaitAsync(judge, () => Chain.CompareReplicasAsync(judge, Chain.LastCommands));
         }
 

@@ -34,6 +34,11 @@ internal sealed class ForkedChain
     /// <summary>The restored history, up to the opening block of epoch 1.</summary>
     public List<Block> Kept { get; }
 
+    /// <summary>Links to r1 to r7, which are up and discard what they are sent unless <paramref name="change"/> says otherwise.</summary>
+    public static PeersSnapshot Peers(Func<PeerLink, PeerLink>? change = null) => new(Enumerable.Range(1, 7)
+        .Select(peer => new PeerLink(new PeerAddress(new ReplicaId(peer), "peer", peer), Akka.Actor.ActorRefs.Nobody, true, Expected: 1, Own: 2))
+        .Select(change ?? (link => link)));
+
     public Genesis Trusting(EpochChain epochs) => Genesis.Trusting(epochs.Since(Epoch.Genesis));
 
     public (List<Block> Blocks, EpochChain Epochs) End(List<Block> blocks, NextEpoch next, EpochChain? epochs = null)

@@ -58,9 +58,9 @@ public sealed class OneHistoryTests : IDisposable
             Warn = warnings.Add,
         };
         foreach (var peer in (ReplicaId[])[new(1), new(3)])
-            epochs.OnEnd(new EpochEnd(peer, real.HandoverOf(Epoch.Genesis)!), peer, PeersSnapshot.Empty);
+            epochs.OnEnd(new EpochEnd(peer, real.HandoverOf(Epoch.Genesis)!), peer, ForkedChain.Peers());
 
-        var stop = Record.Exception(() => epochs.OnEnd(new EpochEnd(new ReplicaId(2), Renewed().Epochs.HandoverOf(Epoch.Genesis)!), null, PeersSnapshot.Empty));
+        var stop = Record.Exception(() => epochs.OnEnd(new EpochEnd(new ReplicaId(2), Renewed().Epochs.HandoverOf(Epoch.Genesis)!), null, ForkedChain.Peers()));
 
         Assert.Equal(isTrusted, stop is null);
         Assert.StartsWith("there are two conflicting histories", stop?.Message ?? Assert.Single(warnings), StringComparison.Ordinal);

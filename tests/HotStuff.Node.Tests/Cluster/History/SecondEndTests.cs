@@ -60,15 +60,13 @@ public sealed class SecondEndTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Between_two_restores_two_validators_cause_a_dispute_and_a_quorum_decides_whatever_the_dates(bool isOwnLater)
+    public void Between_two_restores_only_a_quorum_decides_whatever_the_dates(bool isOwnLater)
     {
         var (own, other) = isOwnLater ? (Again, Chain.Restored) : (Chain.Restored, Again);
         var epochs = Start(own);
 
         Send(epochs, other, 1, 2);
-        Assert.StartsWith("r1, r2 have another history after epoch 0", epochs.DisputeWith(PeersSnapshot.Empty), StringComparison.Ordinal);
         Send(epochs, own, 2);
-        Assert.Null(epochs.DisputeWith(PeersSnapshot.Empty));
 
         Send(epochs, other, 3);
         Assert.Throws<AbandonedStateException>(() => Send(epochs, other, 2));
@@ -110,7 +108,7 @@ public sealed class SecondEndTests : IDisposable
     private static bool[] Send(ReplicaEpochs epochs, EpochChain history, params int?[] connections) =>
     [
         .. connections.Select((peer, named) => epochs.OnEnd(
-            new EpochEnd(new ReplicaId(named), history.HandoverOf(Epoch.Genesis)!), peer is { } index ? new ReplicaId(index) : null, PeersSnapshot.Empty)),
+            new EpochEnd(new ReplicaId(named), history.HandoverOf(Epoch.Genesis)!), peer is { } index ? new ReplicaId(index) : null, ForkedChain.Peers())),
     ];
 
     private ReplicaEpochs Start(EpochChain stored, int self = 0)

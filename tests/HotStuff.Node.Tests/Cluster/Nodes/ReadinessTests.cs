@@ -69,31 +69,6 @@ public sealed class ReadinessTests
             Assert.True(await frames.MoveNextAsync());
     }
 
-    [Theory]
-    [InlineData(0, false, nameof(ReplicaCondition.TooFewPeers))]
-    [InlineData(3, false, nameof(ReplicaCondition.Ready))]
-    [InlineData(3, true, nameof(ReplicaCondition.Stalled))]
-    public async Task A_node_that_cannot_verify_more_than_f_validators_suspects_a_restore_instead_of_naming_a_symptom(
-        int connected, bool isStalled, string otherwise)
-    {
-        await using var nodes = new TestNodes(4);
-        var node = await nodes.StartAsync(0);
-        await Eventually.Holds(async () => await node.ReportAsync(withDigest: false, default) is { Protocol: not null, Busy: null });
-        var alone = await node.ReportAsync(withDigest: false, default);
-        var report = alone with
-        {
-            Status = alone.Status with { PeersProven = connected },
-            Protocol = alone.Protocol! with { IsRemembering = false },
-            Stalled = isStalled ? TimeSpan.FromMinutes(1) : null,
-        };
-
-        Assert.Equal(otherwise, With(1, 4).Condition.ToString());
-        Assert.Equal($"r1, r2 send signatures that are invalid in its history: {ReplicaEpochs.IfRestoreMissed}", With(1, 2).Reason);
-
-        Readiness With(params int[] senders) =>
-            Readiness.Of(node, report with { Unverifiable = [.. senders.Select(index => new ReplicaId(index))] });
-    }
-
     private static async Task AssertNoQuorumWithAsync(ReplicaNode node, ReplicaId onlyPeer)
     {
         await Eventually.Holds(async () => (await node.ReportAsync(withDigest: false, default)).Peers.Keys.SequenceEqual([onlyPeer]));

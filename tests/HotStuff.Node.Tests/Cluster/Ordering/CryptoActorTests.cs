@@ -100,38 +100,6 @@ public sealed class CryptoActorTests : ActorTests
         Assert.False(_counters.Peers.IsSilent(peer, peers: 3, time));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_proposals_bad_signature_is_held_against_a_peer_with_this_epochs_key_for_a_minute_or_until_the_epoch_ends(bool ends)
-    {
-        var time = new ManualTime();
-        var actor = ActorOfAsTestActorRef<CryptoActor>(Props(time));
-        Introduce(actor);
-        var invalid = WireEncoder.Encode(Validators.FirstProposal() with { Signature = Validators.Signers[2].Sign([1, 2, 3]) });
-
-        var vote = Validators.Vote(1, _block);
-        Send(Encoded(vote), ConnectionOf(1, key: 1));
-        Send(Encoded(vote with { Share = vote.Share with { Signature = Validators.Vote(2, _block).Share.Signature } }), ConnectionOf(1, key: 1));
-        Send(invalid, new RecordedSource());
-        Send(invalid, ConnectionOf(2, key: 0));
-        Send(invalid, ConnectionOf(9, key: 0));
-        Send(invalid, ConnectionOf(3, key: 3));
-
-        Assert.Equal([new ReplicaId(3)], _counters.Peers.Unverifiable(time));
-        var next = NextEpoch.Draft(EpochConfiguration.Of(Validators.Genesis)).Configuration;
-        if (ends)
-            actor.Tell(new CurrentEpoch(next, new MessageVerifier(Validators.Genesis), Validators.Signers[0]));
-        else
-            time.Advance(TimeSpan.FromMinutes(1));
-        Assert.Empty(_counters.Peers.Unverifiable(time));
-
-        void Send(OutboundFrame frame, RecordedSource source) => actor.Tell(new InboundFrame(frame.Manifest, frame.Bytes) { Source = source });
-
-        static RecordedSource ConnectionOf(int peer, int key) =>
-            new() { Peer = new(peer), Proof = new IdentityProof(new(peer), new byte[] { 7 }, Validators.Signers[key].Sign([7])) };
-    }
-
     [Fact]
     public void A_bad_signature_is_counted_and_goes_no_further()
     {
@@ -565,8 +533,6 @@ public sealed class CryptoActorTests : ActorTests
         public int Checked => Volatile.Read(ref _checked);
 
         public ReplicaId? Peer => new ReplicaId(2);
-
-        public IdentityProof? Proof => null;
 
         public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 

@@ -30,7 +30,7 @@ public sealed class PeerRefTests : Akka.TestKit.Xunit2.TestKit
     [Fact]
     public void While_challenges_back_off_only_handshakes_dial()
     {
-        var link = new Link(new PeerAddress(new ReplicaId(1), "localhost", 1), _peer, HostRuntime.Default);
+        var link = new Link(new PeerAddress(new ReplicaId(1), "localhost", 1), _peer, default, HostRuntime.Default);
         Assert.True(link.IsRetryDue(Backoff.ForPeers(31, PeersActor.HelloInterval)));
         Tell(1);
         Assert.Equal(0, Received());

@@ -9,6 +9,8 @@ namespace HotStuff.Network.Tests;
 /// <summary>Replica 0 and its three peers, played by probes, in virtual time.</summary>
 public sealed class PeersActorTests : Akka.TestKit.Xunit2.TestKit
 {
+    private static readonly Digest Restored = Digest.Of("restored"u8);
+
     private readonly LinkCounters _counters = new();
     private readonly MemoryStore _evidence = new(Samples.Chain);
     private readonly Dictionary<int, TestProbe> _peers;
@@ -183,14 +185,64 @@ public sealed class PeersActorTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
-    public void An_observer_is_reminded_of_restores_as_soon_as_it_connects_and_then_at_each_resend()
+    public void A_peer_that_names_another_history_exchanges_only_ends_of_epochs_and_requests_for_them()
     {
-        var link = new PeerLink(new PeerAddress(new ReplicaId(4), "observer", 1), TestActor, true, 1, 2) { IsObserver = true };
-        var (down, up) = (new PeersSnapshot([link with { IsDisconnected = true }]), new PeersSnapshot([link]));
+        Latest();
+        _actor.Tell(ProofOf(1, Challenge(1), history: Restored));
 
-        Assert.Equal([new ReplicaId(4)], new PeersChanged(up).ObserversToRemind(down));
-        Assert.Empty(new PeersChanged(up).ObserversToRemind(up));
-        Assert.Equal([new ReplicaId(4)], new PeersChanged(up) { NextResend = new ReplicaId(1) }.ObserversToRemind(up));
+        var (peers, peer) = (Latest(), new ReplicaId(1));
+        Assert.Equal((false, ActorRefs.Nobody), (peers.Find(peer)!.IsUp, peers.Find(peer)!.Target));
+        Assert.Equal([peer], peers.Lost);
+        Assert.False(peers.Accepts(Request(1, 0x42)));
+        Assert.False(peers.Accepts(new ProtocolMessage(0, new NextView(peer, Samples.Qc, null))));
+        Assert.False(peers.Accepts(new ProtocolMessage(0x42, new Inquiry(peer, 0) { Floor = new View(9) })));
+        Assert.True(peers.Accepts(new ProtocolMessage(0x42, new Inquiry(peer, 0))));
+    }
+
+    [Fact]
+    public void A_proof_whose_history_was_changed_or_removed_is_rejected()
+    {
+        var proof = ProofOf(1, Challenge(1), history: Restored);
+
+        _actor.Tell(proof with { History = default(Digest) });
+        _actor.Tell(proof with { History = null });
+
+        Refused(LinkRefusal.BadSignature, 2);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_peer_that_does_not_name_the_restored_history_is_shown_it_at_once_and_then_with_backoff(bool isOfRelease06)
+    {
+        FollowRestore();
+        _actor.Tell(ProofOf(1, Challenge(1), history: isOfRelease06 ? null : default(Digest)));
+        _actor.Tell(ProofOf(2, Challenge(2), history: Restored));
+
+        var ticks = Enumerable.Range(0, 100).SelectMany(tick =>
+        {
+            var changes = _subscriber.ReceiveWhile(TimeSpan.FromSeconds(3), TimeSpan.Zero, change => (PeersChanged)change);
+            Clock.Advance(PeersActor.HelloInterval);
+            return changes.SelectMany(change => change.ToShowHistory.Select(peer => (peer.Index, tick, change.Peers.Find(peer)!.IsUp)));
+        });
+
+        Assert.Equal(((int[])[0, 1, 3, 7, 15, 31, 63, 95]).Select(tick => (1, tick, isOfRelease06)), ticks.ToList());
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void After_a_restore_is_learned_a_new_instance_proves_its_history_unless_the_peer_cannot_verify_that(bool asks)
+    {
+        var before = FollowRestore();
+        Assert.NotEqual(before.Instance, Challenge(1).Instance);
+
+        _actor.Tell(HelloOf(1, Instance(1), 5) with { AsksHistory = asks });
+
+        var proof = Receive<LinkProof>(1);
+        Assert.Equal(asks ? Restored : null, proof.History);
+        var statement = SignedBytes.LinkProof(Samples.Chain, proof.From, proof.To, 5, proof.Token, proof.Instance, proof.History);
+        Assert.True(FakeSigner.Verify(proof.From, statement, proof.Signature));
     }
 
     [Fact]
@@ -466,12 +518,26 @@ public sealed class PeersActorTests : Akka.TestKit.Xunit2.TestKit
 
     private static UInt128 Instance(int peer) => (UInt128)(0x100 + peer);
 
-    private static LinkProof ProofOf(int from, Hello hello, ulong token = 0x42, int? signer = null, int to = 0, UInt128? instance = null)
+    private static LinkProof ProofOf(
+        int from, Hello hello, ulong token = 0x42, int? signer = null, int to = 0, UInt128? instance = null, Digest? history = null)
     {
         var prover = new ReplicaId(from);
         var process = instance ?? Instance(from);
-        var statement = SignedBytes.LinkProof(Samples.Chain, prover, new ReplicaId(to), hello.Nonce, token, process);
-        return new LinkProof(prover, new ReplicaId(to), hello.Nonce, token, process, new FakeSigner(signer ?? from).Sign(statement));
+        var statement = SignedBytes.LinkProof(Samples.Chain, prover, new ReplicaId(to), hello.Nonce, token, process, history);
+        return new LinkProof(prover, new ReplicaId(to), hello.Nonce, token, process, new FakeSigner(signer ?? from).Sign(statement))
+        {
+            History = history,
+        };
+    }
+
+    /// <summary>Returns the challenge that peer 1 has got before.</summary>
+    private Hello FollowRestore()
+    {
+        var before = _peers.Keys.Select(Challenge).ToList()[0];
+        Assert.True(before.AsksHistory);
+        var peers = Latest().Links.Select(link => link.Address).ToList();
+        _actor.Tell(new PeersActor.Know(peers, [], new FakeSigner(0), FakeSigner.Verify) { History = Restored });
+        return before;
     }
 
     private static Hello HelloOf(int from, UInt128 instance, UInt128 nonce, int to = 0)

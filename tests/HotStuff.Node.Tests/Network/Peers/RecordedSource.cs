@@ -10,8 +10,6 @@ internal sealed class RecordedSource : IFrameSource
 
     public ReplicaId? Peer { get; set; }
 
-    public IdentityProof? Proof { get; init; }
-
     public bool IsAuthenticated => Peer is not null;
 
     public void Refuse(TransportRefusal reason) => Refusals.Add(reason);

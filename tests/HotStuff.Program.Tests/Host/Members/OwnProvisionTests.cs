@@ -23,7 +23,7 @@ public sealed class OwnProvisionTests : IDisposable
             (await ProvisionAsync(name, "--signers", "--authority", _owners.FileOf(name, "authority.key"))).Succeeded();
 
         string[] alpha = [.. Files("alpha").Select(File.ReadAllText)];
-        Assert.Equal(["genesis.json", "install"], Files("beta").Where(file => alpha.Contains(File.ReadAllText(file))).Select(Path.GetFileName).Distinct().Order());
+        Assert.Equal(["genesis.json", "replica-1.key.first-start"], Files("beta").Where(file => alpha.Contains(File.ReadAllText(file))).Select(Path.GetFileName).Distinct().Order());
         Assert.DoesNotContain(Files("alpha"), file => Path.GetFileName(file) is "authority.key" or "member.key");
         Assert.Equal(Out("alpha", "alpha.example/signer/replica-0.key"), Assert.Single(Files("alpha"), file => file.EndsWith("-0.key", StringComparison.Ordinal)));
         var settings = NodeSettings.From(NodeConfiguration.Load(Out("alpha", "alpha.example/node/replica.conf"), new Dictionary<string, string>()));
