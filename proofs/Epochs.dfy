@@ -69,12 +69,13 @@ module Epochs {
   // ---------- the whole chain ------------------------------------------------------------------------------------------------------
 
   // Each epoch has its own committee, of which at most f members are Byzantine until the epoch's end is certified. An epoch starts from the
-  // change that closed the previous epoch. Its signatures name its number and its history.
-  datatype Epoch = Epoch(c: Setting, s: State, closing: Block, history: HistoryId)
+  // change that closed the previous epoch. Its signatures name its number and its history. If it `isSalvaged`, the members have
+  // signed its end offline, which is no step of its run.
+  datatype Epoch = Epoch(c: Setting, s: State, closing: Block, isSalvaged: bool, history: HistoryId)
 
   ghost predicate Chain(epochs: seq<Epoch>) {
     forall i | 0 <= i < |epochs| ::
-      Inv(epochs[i].c, epochs[i].s) && (i < |epochs| - 1 ==> IsEnd(epochs[i].c, epochs[i].s, epochs[i].closing))
+      Inv(epochs[i].c, epochs[i].s) && (i < |epochs| - 1 && !epochs[i].isSalvaged ==> IsEnd(epochs[i].c, epochs[i].s, epochs[i].closing))
   }
 
   // The blocks that a replica has executed: all earlier epochs up to their ends, and this epoch up to the given block.
@@ -85,23 +86,23 @@ module Epochs {
     e.c.committee.IsHonest(r) && r in e.s.locals && block in e.s.locals[r].committed
   }
 
-  // Of the histories that two replicas have executed, one is a prefix of the other.
+  // Of the histories that two replicas have executed, one is a prefix of the other, unless a salvage has given it up.
   lemma OneChain(epochs: seq<Epoch>, i: nat, a: Block, j: nat, b: Block)
     requires Chain(epochs) && Executed(epochs, i, a) && Executed(epochs, j, b) && i <= j
     ensures i == j ==> AreOneChain(a, b)
-    ensures i < j ==> Extends(epochs[i].closing, a)
+    ensures i < j && !epochs[i].isSalvaged ==> Extends(epochs[i].closing, a)
   {
     var r :| Committed(epochs[i], r, a);
     var q :| Committed(epochs[j], q, b);
     if i == j { InvImpliesAgreement(epochs[i].c, epochs[i].s); }
-    else { AllIsBelowTheEnd(epochs[i].c, epochs[i].s, epochs[i].closing, r, a); }
+    else if !epochs[i].isSalvaged { AllIsBelowTheEnd(epochs[i].c, epochs[i].s, epochs[i].closing, r, a); }
   }
 
   // ---------- salvages and retired keys --------------------------------------------------------------------------------------------
 
   datatype Abandoned = Abandoned(epoch: nat, history: HistoryId, block: Block)
 
-  // `abandoned` has the blocks that replicas committed in runs which a salvage has replaced.
+  // `abandoned` has the blocks that replicas committed in epochs which a salvage has ended or given up.
   // A quorum of the keys of a `retired` epoch signs anything. `stateAfter` is the deterministic state machine.
   datatype History = History(epochs: seq<Epoch>, abandoned: iset<Abandoned>, retired: set<nat>, stateAfter: (nat, Block) -> nat) {
     ghost predicate HasEnded(i: nat) { i < |epochs| - 1 }
@@ -115,26 +116,27 @@ module Epochs {
     ghost predicate Includes(i: nat, block: Block) { if HasEnded(i) then Extends(epochs[i].closing, block) else Executed(epochs, i, block) }
   }
 
-  // A salvage replaces the run of epoch k with any other run that reaches an end, and gives up all later epochs. The runs need not share a
-  // block. If epoch k had ended already, its owners have now signed two ends, and the later epoch numbers are used again.
-  ghost function Salvage(h: History, k: nat, resumed: Epoch, next: Epoch): History
+  // A salvage ends epoch k with a closing block on any block, and gives up all later epochs. If epoch k had ended already, its members
+  // have now signed two ends, and the later epoch numbers are used again.
+  ghost function Salvage(h: History, k: nat, closing: Block, next: Epoch): History
     requires k < |h.epochs|
   {
-    h.(epochs := h.epochs[..k] + [resumed.(history := h.epochs[k].history), next],
+    h.(epochs := h.epochs[..k] + [h.epochs[k].(closing := closing, isSalvaged := true), next],
        retired := (set i | i in h.retired && i <= k),
        abandoned := h.abandoned + iset lost: Abandoned |
          k <= lost.epoch && Executed(h.epochs, lost.epoch, lost.block) && lost.history == h.epochs[lost.epoch].history)
   }
 
-  lemma SalvageKeepsEarlierEpochs(h: History, k: nat, resumed: Epoch, next: Epoch, d: Disks, q: set<Replica>)
+  lemma SalvageKeepsWhatWasRestored(h: History, k: nat, closing: Block, next: Epoch, d: Disks, q: set<Replica>)
     requires h.Ok() && k < |h.epochs| && h.IsKnownTo(d) && d.Ok() && d.MayBegin(next.history, q)
-    requires Inv(resumed.c, resumed.s) && IsEnd(resumed.c, resumed.s, resumed.closing) && Inv(next.c, next.s)
-    ensures Salvage(h, k, resumed, next).Ok() && Salvage(h, k, resumed, next).IsKnownTo(d.Begin(next.history, q))
-    ensures forall i: nat, block | i < k && h.Includes(i, block) :: Salvage(h, k, resumed, next).Includes(i, block)
+    requires Closes(closing) && Inv(next.c, next.s)
+    ensures Salvage(h, k, closing, next).Ok() && Salvage(h, k, closing, next).IsKnownTo(d.Begin(next.history, q))
+    ensures forall i: nat, block | i < k && h.Includes(i, block) :: Salvage(h, k, closing, next).Includes(i, block)
+    ensures forall block :: Salvage(h, k, closing, next).Includes(k, block) <==> block == closing || Extends(closing.parent, block)
   {
     hide Inv, IsEnd;
     NoIdReturns(d, next.history, q);
-    var after := Salvage(h, k, resumed, next).epochs;
+    var after := Salvage(h, k, closing, next).epochs;
     assert forall i | 0 <= i < k :: after[i] == h.epochs[i];
   }
 
@@ -147,8 +149,8 @@ module Epochs {
     hide Inv, IsEnd;
   }
 
-  // The rule of ReplicaChoice.Follows. `sent` has the end that each replica claims, out of any number that the owners have signed. A replica that
-  // runs on a lost or rehearsed disk counts as Byzantine.
+  // The rule of ReplicaChoice.Follows for an empty disk. `sent` has the end that each replica claims, out of any number that the members
+  // have signed. A replica that runs on a lost or rehearsed disk counts as Byzantine.
   lemma WitnessesShowTheTrueEnd(e: Epoch, sent: map<Replica, Block>, witnesses: set<Replica>, offered: Block)
     requires e.c.committee.Ok() && forall r | r in sent && e.c.committee.IsHonest(r) :: sent[r] == e.closing
     requires Below(witnesses, e.c.committee.size) && |witnesses| > e.c.committee.MaxFaulty()
@@ -204,22 +206,22 @@ module Epochs {
   }
 
   // Each block that a salvage abandons has a valid checkpoint certificate that is not in the history.
-  lemma SignaturesAreNotEnough(h: History, k: nat, resumed: Epoch, next: Epoch, lost: Block) returns (p: Checkpoint)
-    requires h.Ok() && Executed(h.epochs, k, lost) && !Extends(resumed.closing, lost)
-    ensures IsSigned(Salvage(h, k, resumed, next), p) && !Salvage(h, k, resumed, next).Includes(p.epoch, p.block)
+  lemma SignaturesAreNotEnough(h: History, k: nat, closing: Block, next: Epoch, lost: Block) returns (p: Checkpoint)
+    requires h.Ok() && Executed(h.epochs, k, lost) && !Extends(closing, lost)
+    ensures IsSigned(Salvage(h, k, closing, next), p) && !Salvage(h, k, closing, next).Includes(p.epoch, p.block)
   {
     hide Inv, IsEnd;
     p := Checkpoint(k, lost, h.stateAfter(k, lost));
-    assert Abandoned(k, h.epochs[k].history, lost) in Salvage(h, k, resumed, next).abandoned;
+    assert Abandoned(k, h.epochs[k].history, lost) in Salvage(h, k, closing, next).abandoned;
   }
 
   // Without a new history, a replica that is restored to before an epoch change installs a checkpoint of the lost epoch.
-  lemma EpochNumbersAreNotEnough(h: History, k: nat, resumed: Epoch, next: Epoch, lost: Block) returns (p: Checkpoint)
+  lemma EpochNumbersAreNotEnough(h: History, k: nat, closing: Block, next: Epoch, lost: Block) returns (p: Checkpoint)
     requires h.Ok() && Executed(h.epochs, k + 1, lost) && next.history == h.epochs[k + 1].history && forall r :: !Committed(next, r, lost)
-    ensures MayInstall(Salvage(h, k, resumed, next), p, next.c.committee, {}) && !Salvage(h, k, resumed, next).Includes(p.epoch, p.block)
+    ensures MayInstall(Salvage(h, k, closing, next), p, next.c.committee, {}) && !Salvage(h, k, closing, next).Includes(p.epoch, p.block)
   {
     hide Inv, IsEnd;
     p := Checkpoint(k + 1, lost, h.stateAfter(k + 1, lost));
-    assert Abandoned(k + 1, next.history, lost) in Salvage(h, k, resumed, next).abandoned;
+    assert Abandoned(k + 1, next.history, lost) in Salvage(h, k, closing, next).abandoned;
   }
 }

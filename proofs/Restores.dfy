@@ -1,34 +1,34 @@
-// The id of a history never returns, whatever the clocks say and whichever old decisions are submitted again.
+// A restore begins at most one history, and the id of a history never returns, whichever old salvages are offered again.
 include "Quorums.dfy"
 
 module Restores {
   import opened Quorums
 
-  // An id is a hash of the previous id and the decision, so equal ids have equal parts. `restores` are the floors that the decision names.
-  // Its certificate fixes the epoch, and so the committee. `isOfQuorum` says that it is exact, and names a quorum's restores.
-  datatype HistoryId = First | After(previous: HistoryId, committee: Committee, isOfQuorum: bool, restores: set<nat>, view: nat)
+  // An id is a hash of the previous id and the whole draft, so equal ids have equal parts. `nonces` are the restores that the draft names.
+  // Its certificate fixes the epoch, and so the committee. `terms` stands for the rest.
+  datatype HistoryId = First | After(previous: HistoryId, committee: Committee, nonces: set<nat>, terms: nat)
 
-  // A replica's disk is in one history, and may wait for a salvage. One that starts a copy of a waiting disk counts as Byzantine.
-  datatype Disk = Running(history: HistoryId) | Restored(history: HistoryId, floor: nat)
+  // A replica's disk is in one history, or waits for a salvage. One that keeps a copy of a waiting disk counts as Byzantine.
+  datatype Disk = Running(history: HistoryId) | Restored(history: HistoryId, nonce: nat)
 
-  // The rule of Salvage.MayBeFollowed, without the conditions that only restrict it.
-  ghost predicate MayFollow(disk: Disk, id: HistoryId) {
-    id.After? && disk.history == id.previous && if disk.Restored? then disk.floor in id.restores else !id.isOfQuorum
-  }
+  ghost predicate Names(id: HistoryId, disk: Disk) { id.After? && disk.Restored? && disk.nonce in id.nonces }
 
-  // `begun` has each decision that has begun a history, with the quorum that ended the epoch.
+  // The rule of VerifiedSalvage.WhyNotFor, without the comparison of blocks, which only restricts it.
+  ghost predicate MayTake(disk: Disk, id: HistoryId) { Names(id, disk) && disk.history == id.previous }
+
+  // `begun` has each salvage that has begun a history, with the quorum whose directories have taken it.
   datatype Disks = Disks(of: Replica -> Disk, begun: map<HistoryId, set<Replica>>) {
     ghost predicate IsUsed(id: HistoryId) { id.First? || id in begun }
 
     ghost predicate Ok() {
       (forall id | id in begun :: id.After? && id.committee.IsQuorum(begun[id]))
       && (forall id | id in begun :: IsUsed(id.previous))
-      && forall id, r | id in begun && r in begun[id] && id.committee.IsHonest(r) :: !MayFollow(of(r), id)
+      && forall id, r | id in begun && r in begun[id] && id.committee.IsHonest(r) :: !Names(id, of(r))
     }
 
     ghost predicate MayBegin(id: HistoryId, q: set<Replica>) {
       id.After? && IsUsed(id.previous) && id.committee.Ok() && id.committee.IsQuorum(q)
-      && forall r | r in q && id.committee.IsHonest(r) :: MayFollow(of(r), id)
+      && forall r | r in q && id.committee.IsHonest(r) :: MayTake(of(r), id)
     }
 
     ghost function Begin(id: HistoryId, q: set<Replica>): Disks {
@@ -42,26 +42,42 @@ module Restores {
     ensures Disks(_ => Running(First), map[]).Ok()
   {}
 
-  // From a copy of any history. The floor need not be higher than earlier ones: it only must not repeat one to the microsecond.
-  lemma RestoreKeeps(d: Disks, replica: Replica, copy: HistoryId, floor: nat)
-    requires d.Ok() && forall id | id in d.begun :: floor !in id.restores
-    ensures d.With(replica, Restored(copy, floor)).Ok()
+  // From a copy of any history. The nonce is random, so no earlier salvage names it.
+  lemma RestoreKeeps(d: Disks, replica: Replica, copy: HistoryId, nonce: nat)
+    requires d.Ok() && forall id | id in d.begun :: nonce !in id.nonces
+    ensures d.With(replica, Restored(copy, nonce)).Ok()
   {}
 
-  // A replica joins any history, or starts an old or empty disk. It must not return to before a salvage that intact disks may follow.
+  // A replica joins any history, cancels its restore, or starts an old or empty disk.
   lemma JoiningKeeps(d: Disks, replica: Replica, history: HistoryId)
-    requires d.Ok() && forall id | id in d.begun :: id.isOfQuorum || id.previous != history
+    requires d.Ok()
     ensures d.With(replica, Running(history)).Ok()
   {}
+
+  // So of two approved drafts for the same restores, at most one begins.
+  lemma OneHistoryPerRestore(d: Disks, earlier: HistoryId, id: HistoryId, q: set<Replica>)
+    requires d.Ok() && earlier in d.begun && d.MayBegin(id, q) && id.committee == earlier.committee
+    ensures !(id.nonces <= earlier.nonces)
+  {
+    var r := id.committee.Shared(q, d.begun[earlier], id.committee.byzantine);
+    assert id.committee.IsHonest(r);
+    assert Names(id, d.of(r)) && !Names(earlier, d.of(r));
+  }
 
   lemma NoIdReturns(d: Disks, id: HistoryId, q: set<Replica>)
     requires d.Ok() && d.MayBegin(id, q)
     ensures !d.IsUsed(id) && d.Begin(id, q).Ok()
   {
-    if id in d.begun {
-      var r := id.committee.Shared(q, d.begun[id], id.committee.byzantine);
-      assert id.committee.IsHonest(r);
-      assert false;
-    }
+    if id in d.begun { OneHistoryPerRestore(d, id, id, q); }
+  }
+
+  // The rule of ReplicaChoice for a node that has something to lose. It holds even if honest members have started a cancelled salvage.
+  lemma AQuorumOfWitnessesLeavesNoOther(d: Disks, committee: Committee, witnesses: set<Replica>, shown: HistoryId, q: set<Replica>)
+    requires committee.Ok() && committee.IsQuorum(witnesses) && committee.IsQuorum(q)
+    requires forall r | r in witnesses && committee.IsHonest(r) :: d.of(r) == Running(shown)
+    ensures exists r :: r in q && committee.IsHonest(r) && d.of(r) == Running(shown)
+  {
+    var r := committee.Shared(q, witnesses, committee.byzantine);
+    assert committee.IsHonest(r);
   }
 }

@@ -10,6 +10,7 @@ internal static class AllMutants
         LeaderMutations.Mutants, LivenessMutations.Mutants, LockMutations.Mutants, MempoolMutations.Mutants, OneRoundMutations.Mutants,
         LaneMutations.Mutants, RecoveryMutations.Mutants, SyncMutations.Mutants, VerificationMutations.Mutants, VoteMutations.Mutants,
         GuardMutations.Mutants, NodeMutations.Mutants,
+        StoryMutations.Mutants,
     ];
 
     private static readonly (string Name, IReadOnlyList<Change> Changes)[] Named =
@@ -20,6 +21,7 @@ internal static class AllMutants
 
     private static readonly Dictionary<string, Compiled> ByName = Named
         .GroupBy(mutant => NodeMutations.Mutants.Any(one => one.Name == mutant.Name) ? "nodes"
+            : StoryMutations.Mutants.Any(one => one.Name == mutant.Name) ? "stories"
             : mutant.Changes[0].Project)
         .SelectMany(Together)
         .ToDictionary(StringComparer.Ordinal);

@@ -61,7 +61,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
         new(
             "one replica's end certificate of a restore is enough",
             "src/HotStuff.Crypto/History/ReplicaChoice.cs",
-            ">= committee.OneHonest",
+            ">= Needed(committee)",
             ">= 1",
             ["member: withdrawn restore"],
             ["NeverStops"]) { FirstSeed = 257 },

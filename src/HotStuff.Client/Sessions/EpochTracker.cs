@@ -119,7 +119,7 @@ internal sealed class EpochTracker(WitnessedEpochs witnessed, LinkPool links, Ti
     // A connected client keeps its validators until it has verified their history, because the earlier ones may have retired.
     private void ReturnTo(EpochChain kept)
     {
-        if (!_isConnected)
+        if (!_isConnected || links.Latest.Choice(_isConnected).IsWitnessed(kept))
             links.Follow(kept);
         (_chain, _hasLostEpochs, _compares, _highest) = (kept, _isConnected, !_isConnected, kept.Latest.Epoch);
     }

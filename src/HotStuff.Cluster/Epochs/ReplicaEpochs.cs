@@ -47,6 +47,7 @@ internal sealed class ReplicaEpochs(
     private ReplicaChoice Choice => new(self, factory.Known.Chain)
     {
         HasVoted = store.LoadRecord()?.LastVote is not null,
+        Committed = store.CommittedHeight,
         Expected = Expected,
     };
 
@@ -58,7 +59,8 @@ internal sealed class ReplicaEpochs(
         return others.Count < committee.OneHonest
             ? null
             : $"{string.Join(", ", others.Select(peer => Owners().Label(peer)))} are in another history: "
-                + "if the members confirm a restore that this node missed, move its data directory away";
+                + "if the members confirm that theirs is the true one, move this node's data directory away, "
+                + "or put the old one back after a cancelled restore";
     }
 
     /// <summary>Whether a snapshot is of a later epoch, and was confirmed with all that is known about that epoch's end.</summary>
@@ -198,7 +200,7 @@ internal sealed class ReplicaEpochs(
     private void OnSecondEnd(Handover first, Handover second, ReplicaId peer, PeersSnapshot peers)
     {
         var (chain, epoch) = (factory.Known.Chain, second.End.Epoch);
-        if (Choice.Judge(second, _histories.WitnessesOf(second, peers)) == SecondEnd.Prevails)
+        if (Choice.StopsFor(second, _histories.WitnessesOf(second, peers)))
             throw new AbandonedStateException(store.CommittedHeight, epoch);
         if (!_disputing.Add(peer))
             return;

@@ -47,9 +47,6 @@ internal sealed record Salvage(long Number, QuorumCertificate From)
     /// <summary>Whether it gives up a certified block of this view. A stored salvage has blocks of its own, from its number on.</summary>
     internal bool GivesUp(View view) => view > From.View && view.Number < Number;
 
-    /// <summary>The id of the history that this decision begins. A restore begins only one, so it is new (proofs/Restores.dfy).</summary>
-    internal Digest HistoryAfter(Digest previous) => Digest.Of([.. "hotstuff/history/1"u8, .. previous.ToArray(), .. Encode()]);
-
     /// <summary>Consumes an unverified decision from untrusted bytes; null if absent.</summary>
     public static Salvage? TryRead(ref ReadOnlyMemory<byte> encoded)
     {

@@ -65,17 +65,18 @@ internal sealed record ClientChoice(Committee Committee, IReadOnlyList<HistoryCl
     /// <param name="remembered">Those of them that it remembers.</param>
     public Epoch? LastUndenied(EpochChain verified, EpochChain remembered)
     {
-        // A connected client takes replicas in an earlier epoch for slow ones, until that epoch ends.
-        var shared = Claims.Select(claim => claim.ForkWith(verified) ?? (IsConnected ? null : EarlierEpochOf(claim)))
+        var shared = Claims.Select(claim => claim.ForkWith(verified) ?? EarlierEpochOf(claim))
             .OfType<Epoch>().OrderDescending().ToList();
         // Faulty replicas can move this value in neither direction.
         return shared.Count < Committee.Quorum ? null : shared[Committee.MaxFaulty];
 
         // A replica that has joined, or has new keys, passes through the earlier epochs while it catches up.
         Epoch? EarlierEpochOf(HistoryClaim claim) =>
-            claim.IsUp && claim.Epoch < remembered.Latest.Epoch && remembered.Find(claim.Epoch)?.Validators.Any(claim.IsOf) == true
-                ? claim.Epoch
-                : null;
+            claim.IsUp && IsDenial(claim.Epoch) && verified.Find(claim.Epoch)?.Validators.Any(claim.IsOf) == true ? claim.Epoch : null;
+
+        // A connected client takes replicas in an earlier epoch for slow ones. But nobody runs in an epoch that a salvage has ended.
+        bool IsDenial(Epoch claimed) =>
+            verified.Find(claimed.Next)?.Salvage is not null || (!IsConnected && claimed < remembered.Latest.Epoch);
     }
 
     private Hesitation? WhyNotAccept(End end, bool hasHeardAll)
@@ -83,7 +84,8 @@ internal sealed record ClientChoice(Committee Committee, IReadOnlyList<HistoryCl
         // Keys that the later epochs have retired must not delay the client.
         var (proven, latest) = (end.Longest, end.Longest.Latest.Validators);
         var against = Claims.Count(claim => Contradicts(claim) && latest.Any(claim.IsOf));
-        if (end.IsSalvage ? end.Witnesses >= Committee.OneHonest : against == 0 || end.Witnesses >= Committee.Quorum)
+        var isUndisputed = end.IsSalvage ? end.Witnesses >= Committee.OneHonest && against < Committee.OneHonest : against == 0;
+        if (isUndisputed || end.Witnesses >= Committee.Quorum)
             return null;
         if (!hasHeardAll)
             return Hesitation.Comparing;

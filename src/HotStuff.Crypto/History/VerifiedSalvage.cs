@@ -96,6 +96,5 @@ internal sealed class VerifiedSalvage
         return problem is null ? new VerifiedSalvage(kept, next, end) : throw new ConfigurationProblemException($"{file}: {problem}");
     }
 
-    private bool IsValid(SignatureShare share) =>
-        Kept.History.Latest.Verify(new Unverified<EndShare>(new EndShare(_statement, share))).Value is not null;
+    private bool IsValid(SignatureShare share) => Kept.History.Latest.Proves(new EndShare(_statement, share));
 }

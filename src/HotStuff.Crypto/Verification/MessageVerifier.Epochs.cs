@@ -84,6 +84,9 @@ internal sealed partial class MessageVerifier
     /// <summary>Verifies an end certificate.</summary>
     public Verification<EndCertificate> Verify(Unverified<EndCertificate> certificate) => new(certificate.Value, Check(certificate.Value));
 
+    /// <summary>Verifies an end share fully, for a reader that has no connection to authenticate its signer.</summary>
+    public bool Proves(EndShare share) => Check(share) is null && _scheme.ProvesShare(_committee.Scope.End(share.Statement), share.Share);
+
     /// <summary>Combines end shares from at least a quorum of distinct signers.</summary>
     public Combination<EndCertificate> Combine(EndStatement statement, IReadOnlyList<SignatureShare> shares) =>
         Combine(_committee.Scope.End(statement), shares, signature => new EndCertificate(statement, signature));

@@ -72,7 +72,7 @@ public sealed class AdoptedKeyFileTests : IDisposable
 
         Assert.NotNull(Find(_renewed, last: 0));
 
-        Assert.Equal([KeyFile], Directory.GetFiles(_directory.File("")));
+        Assert.Equal([KeyFile], Directory.GetFiles(_directory.File("")).Where(file => !file.EndsWith(".first-start", StringComparison.Ordinal)));
         Assert.Empty(_log);
     }
 

@@ -1,5 +1,4 @@
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 
 namespace HotStuff.Configuration.Tests;
 

@@ -311,7 +311,7 @@ public sealed class OwnerRulesTests
         NextEpoch next;
         try
         {
-            next = new NextEpoch(EpochConfiguration.Create("draft", terms), []);
+            next = new NextEpoch(EpochConfiguration.Create("draft", EpochRules.InHistory(current, terms)), []);
         }
         catch (ConfigurationProblemException malformed)
         {

@@ -28,7 +28,10 @@ public static class Hunter
         Invariants.DefaultJudges = judges;
         try
         {
-            (NodeHunts.Searches.GetValueOrDefault(hunt) ?? Hunts[hunt])();
+            if (hunt == StoryMutations.Hunt)
+                StorySearch.Run(StorySearch.Short);
+            else
+                (NodeHunts.Searches.GetValueOrDefault(hunt) ?? Hunts[hunt])();
             return null;
         }
         catch (InvariantBrokenException broken)

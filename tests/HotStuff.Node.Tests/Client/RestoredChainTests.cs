@@ -42,6 +42,21 @@ public sealed class RestoredChainTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_client_that_has_followed_a_cancelled_restore_returns_when_a_quorum_runs_in_the_earlier_epoch()
+    {
+        var first = EpochChain.Of(_cluster.Genesis);
+        var told = new TaskCompletionSource<Epoch>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _cluster.Replicas.ForEach(replica => replica.Enter(_restored));
+        await using var client = await _cluster.ConnectToAllAsync(options => options with { HistoryChanged = told.SetResult });
+
+        _cluster.Replicas[..3].ForEach(replica => replica.Enter(first));
+        _cluster.Replicas[..3].ForEach(replica => replica.CloseConnections());
+
+        Assert.Equal(Epoch.Genesis, await told.Task.Soon());
+        Assert.Equal(Command, (await client.SubmitAsync(Command).Soon()).Result.ToArray());
+    }
+
+    [Fact]
     public async Task A_client_in_a_lost_epoch_follows_the_quorum_into_the_restored_history_where_its_old_receipts_do_not_verify()
     {
         var told = new TaskCompletionSource<Epoch>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -1,5 +1,4 @@
 using System.Globalization;
-using HotStuff.Client;
 using HotStuff.StateMachine;
 using Xunit.Abstractions;
 
@@ -32,7 +31,7 @@ public sealed class HistoryLinkTests(ITestOutputHelper output)
 
         Assert.Equal((null, 1), (run.Violation, run.Counts.GetValueOrDefault("forgotten observers")));
         var restored = SecondOf("r0 is restored");
-        string[] lines = ["r0 logs: r4 is in another history", "r4 logs: r0 is in another history", "r4 has stopped"];
+        string[] lines = ["r0 logs: r4 is in another history", "r4 logs: r0 is in another history", "blocks that the chain has abandoned"];
         output.WriteLine(string.Join(", ", lines.Select(line => $"{line}: {SecondOf(line) - restored:0.00} s")));
         Assert.All(lines, line => Assert.InRange(SecondOf(line) - restored, 0, 10));
 

@@ -1,5 +1,3 @@
-using HotStuff.StateMachine;
-
 namespace HotStuff.NodeSimulation.Tests;
 
 /// <summary>A key-value store without clients, for tests whose script sends all requests.</summary>

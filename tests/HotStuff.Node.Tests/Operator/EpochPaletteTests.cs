@@ -1,4 +1,3 @@
-using HotStuff.Client.Tests.Support;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;

@@ -1,5 +1,4 @@
 using System.Buffers;
-using HotStuff.Client;
 using HotStuff.Crypto;
 
 namespace HotStuff.Typed.Tests;

@@ -22,7 +22,8 @@ public sealed class DistributedKeygenTests : IDisposable
         var genesis = Genesis.Load(Out(0, "genesis.json"));
         Assert.Equal(("payments", "bls", 4), (genesis.Chain, genesis.Signatures, genesis.Committee.Size));
         Assert.All(Enumerable.Range(1, 3), i => Assert.Equal(File.ReadAllBytes(Out(0, "genesis.json")), File.ReadAllBytes(Out(i, "genesis.json"))));
-        Assert.All(Enumerable.Range(0, 4), i => Assert.Equal(["genesis.json", $"replica-{i}.key"], Directory.GetFiles(_directory.File($"out-{i}")).Select(Path.GetFileName).Order()));
+        Assert.All(Enumerable.Range(0, 4), i => Assert.Equal(
+            ["genesis.json", $"replica-{i}.key", $"replica-{i}.key.first-start"], Directory.GetFiles(_directory.File($"out-{i}")).Select(Path.GetFileName).Order()));
 
         var scheme = genesis.CreateScheme();
         byte[] statement = [1, 2, 3];

@@ -32,7 +32,7 @@ public sealed class EpochKeysTests : IAsyncLifetime
 
         Assert.All(results, result => result.Succeeded());
         Assert.All(Enumerable.Range(1, 3), i => Assert.Equal(File.ReadAllBytes(Plan(0)), File.ReadAllBytes(Plan(i))));
-        Assert.Equal(["next.json", "replica-4.key"], Directory.GetFiles(_directory.File("3")).Select(Path.GetFileName).Order());
+        Assert.Equal(["next.json", "replica-4.key", "replica-4.key.first-start"], Directory.GetFiles(_directory.File("3")).Select(Path.GetFileName).Order());
         Assert.Contains("replica-1.key.next: private, for r1 only", (await RunAsync(1)).Succeeded(), StringComparison.Ordinal);
 
         var approved = await ApproveAsync(0, Key(0), Path.Combine(_directory.File("3"), "replica-4.key"));

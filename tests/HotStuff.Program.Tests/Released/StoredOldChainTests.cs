@@ -81,6 +81,20 @@ public sealed class StoredOldChainTests : IAsyncLifetime
         Assert.Equal(format, _nodes[0].Configuration.Limits.TypedFormat);
     }
 
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task A_directory_that_waits_for_a_salvage_of_the_release_starts_no_node_and_serves_as_a_copy()
+    {
+        var chain = Extract("awaits-salvage");
+
+        var node = await Tool.RunAsync(
+            Eventually.Deadline, "node", "--genesis", $"{chain}/genesis.json", "--key", $"{chain}/replica-0.key", "--data", $"{chain}/data-0");
+        await RestoreAsync(chain, [$"{chain}/data-0"]);
+
+        Assert.Contains("name it as a copy", node.FailedWith(1), StringComparison.Ordinal);
+        Assert.Equal("18", (await RunAsync(chain, "kv", "incr", "invoices", "1")).Trim());
+    }
+
     /// <inheritdoc/>
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -101,11 +115,17 @@ public sealed class StoredOldChainTests : IAsyncLifetime
 
     private string Extract(string name) => _files.Extract($"format-7/{name}");
 
-    /// <summary>Follows docs/operate/restore.md, "Restore at new addresses".</summary>
     private async Task<string> RestoreAsync(string name)
     {
         var chain = Extract(name);
-        var (directory, backup, archive) = (new ClusterDirectory(chain), $"{chain}/chain.backup", $"{chain}/archive");
+        await RestoreAsync(chain, [$"{chain}/chain.backup", $"{chain}/archive"]);
+        return chain;
+    }
+
+    /// <summary>Follows docs/operate/restore.md, "Restore at new addresses".</summary>
+    private async Task RestoreAsync(string chain, string[] copies)
+    {
+        var directory = new ClusterDirectory(chain);
         var replicas = Genesis.Load(directory.GenesisFile).Validators.Select(validator => validator.Replica).ToList();
         var port = FreePorts.BasePort(replicas.Count);
         var moves = replicas.Select(replica => $"{replica.Index}=127.0.0.1:{port + replica.Index}");
@@ -113,15 +133,13 @@ public sealed class StoredOldChainTests : IAsyncLifetime
         var genesis = Genesis.Load(directory.GenesisFile);
         var nodes = replicas.ConvertAll(replica => directory.NodeSettings(replica));
         foreach (var settings in nodes)
-            await RunAsync(chain, "restore", backup, archive, "--data", settings.DataDirectory, "--lost-chain");
-        await LostChain.SalvageAsync(chain, nodes.ConvertAll(settings => (settings.KeyFile, settings.DataDirectory)), backup, archive);
+            await RunAsync(chain, ["restore", .. copies, "--data", settings.DataDirectory, "--lost-chain"]);
+        await LostChain.SalvageAsync(chain, nodes.ConvertAll(settings => (settings.KeyFile, settings.DataDirectory)), copies);
         foreach (var settings in nodes)
         {
             _signers.Add(ReplicaKeyFile.Load(settings.KeyFile, genesis));
             var alone = settings with { Ops = settings.Ops with { Enabled = false } };
             _nodes.Add(await ReplicaNode.StartAsync(alone, genesis, _signers[^1], MachineOf(chain), []));
         }
-
-        return chain;
     }
 }

@@ -14,9 +14,7 @@ internal sealed class BackupKeyOptions
     private readonly Option<string?> _clientKey = NewOption.OptionalText(
         "--client-key", "A client key that a replica lists in hotstuff.backup-keys, instead of --key", "FILE");
 
-    public Option[] All => [_key, _clientKey];
-
-    public void AddTo(Command command) => Array.ForEach(All, command.Add);
+    public void AddTo(Command command) => Array.ForEach<Option>([_key, _clientKey], command.Add);
 
     /// <summary>The caller disposes the secret.</summary>
     public async Task<(BackupKey Key, IDisposable Secret)> LoadAsync(

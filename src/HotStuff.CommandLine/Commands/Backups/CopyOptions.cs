@@ -14,18 +14,12 @@ internal sealed class CopyOptions
     private readonly Option<string[]> _from = NewOption.RepeatableText("--from", "Also reads this running observer; can be repeated", "I");
     private readonly BackupKeyOptions _key = new();
 
-    private Option[] Own => [_trust, _from];
-
     public void AddTo(Command command)
     {
-        Array.ForEach(Own, command.Add);
+        command.Add(_trust);
+        command.Add(_from);
         _key.AddTo(command);
     }
-
-    /// <summary>The arguments with which <c>epoch salvage</c> reads the same copies.</summary>
-    public IEnumerable<string> RepeatForSalvage(ParseResult arguments, string[] sources) =>
-        sources.SelectMany(source => (string[])["--backup", source]).Concat(Own.Concat(_key.All).Where(arguments.IsGiven)
-            .SelectMany(option => arguments.GetResult(option)!.Tokens.SelectMany(value => (string[])[option.Name, value.Value])));
 
     public async Task<RestorePlan> PlanAsync(
         ParseResult arguments, string[] sources, RestoreOptions choices, OpenCopies copies, ClusterDirectory? local)

@@ -100,10 +100,10 @@ internal sealed class RestoreCommand : FileCommand
         if (isLost)
             RememberedEpochs.KeepOnly(remembering.Genesis, plan.History.Epochs);
         files.Report($"{data}: {BackupText.Describe(plan.History)}");
-        string[] draft = ["hotstuff", "epoch", "salvage", .. _current.Repeat(arguments), .. _copies.RepeatForSalvage(arguments, sources)];
+        // The sources of this command may be one combined backup, which lacks the changes of keys that a salvage must repeat.
         files.Report(isLost
-            ? $"The id of this restore is {id}\nSend it to the member who drafts the salvage, with one --restored for each restore:\n  "
-                + Shell.Line([.. draft, "--restored", $"{id}"])
+            ? $"The id of this restore is {id}\nSend it to the member who drafts the salvage from the original copies of all members "
+                + "(docs/operate/restore.md, step 3)."
             : "Start the replica. It fetches the later blocks from the others.");
         return ExitCode.Ok;
     }

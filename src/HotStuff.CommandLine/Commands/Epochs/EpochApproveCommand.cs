@@ -80,6 +80,8 @@ internal sealed class EpochApproveCommand : FileCommand
         {
             Renew(key, own, next, file);
             using var signer = own.CreateSigner();
+            if (current is not null && !IsListed(signer, current) && !IsListed(signer, next.Configuration))
+                throw new ProblemException($"{key} is not a key of {own.Replica} in epoch {current.Epoch.Number} or the next one");
             salvage = salvage?.Approve(signer);
             next = salvage?.Next ?? next.Approve(signer);
         }
@@ -93,6 +95,9 @@ internal sealed class EpochApproveCommand : FileCommand
             Console.Out.WriteLine("No approval is missing: each member gives this file to hotstuff restore --salvage and starts.");
         return ExitCode.Ok;
     }
+
+    private static bool IsListed(ReplicaSigner signer, EpochConfiguration epoch) =>
+        epoch.FindNode(signer.Replica)?.IdentityKey == signer.IdentityKey;
 
     /// <summary>Holds a salvage against the member's own restore, and warns of what else it has. Null for any other change.</summary>
     private VerifiedSalvage? CheckSalvage(

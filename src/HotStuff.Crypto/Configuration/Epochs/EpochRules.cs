@@ -44,7 +44,7 @@ internal static class EpochRules
             return "whether clients need a grant cannot be changed, only the list of authorities";
         if (next.Salvage is { } salvage && salvage != Salvage.Of(salvage.From, salvage.Restores))
             return "its salvage is not one that hotstuff epoch salvage writes: draft it again";
-        if ((WhyFinal(current, next) ?? WhyOtherHistory(current.Limits, next.Limits, next.Salvage)) is { } problem)
+        if ((WhyFinal(current, next) ?? WhyOtherHistory(current, next.Terms)) is { } problem)
             return problem;
         if (next.StateMachineVersion < current.StateMachineVersion)
             return $"the version of the state machine is {current.StateMachineVersion} and cannot go back to {next.StateMachineVersion}";
@@ -97,9 +97,20 @@ internal static class EpochRules
     public static bool TakesRoomOfSalvage(EpochTerms current, EpochTerms next) =>
         NoRoomLater(current, next, 3L * (SalvageBytes + (next.Validators.Length * SalvageBytesPerValidator))) is not null;
 
-    private static string? WhyOtherHistory(ProtocolLimits current, ProtocolLimits next, Salvage? salvage)
+    /// <summary>The terms with the id of their history. A salvage begins a new one (proofs/Restores.dfy).</summary>
+    /// <remarks>Members may approve a corrected draft for the same restores, so the id covers all terms.</remarks>
+    public static EpochTerms InHistory(EpochConfiguration current, EpochTerms next)
     {
-        if (next.HistoryId != (salvage?.HistoryAfter(current.HistoryId) ?? current.HistoryId))
+        var continued = With(current.Limits.HistoryId);
+        return next.Salvage is null ? continued : With(Digest.Of([.. "hotstuff/history/2"u8, .. EpochFile.Canonical(continued)]));
+
+        EpochTerms With(Digest id) => next with { Limits = next.Limits with { HistoryId = id } };
+    }
+
+    private static string? WhyOtherHistory(EpochConfiguration before, EpochTerms terms)
+    {
+        var (current, next, salvage) = (before.Limits, terms.Limits, terms.Salvage);
+        if (next.HistoryId != InHistory(before, terms).Limits.HistoryId)
             return "it belongs to another history of this chain, such as one that a restore gave up: draft it again";
         if (next.History != current.History + (salvage is not null && current.SignedCommands ? 1 : 0))
             return $"history is {next.History} after {current.History}; only a salvage changes it, by adding 1";

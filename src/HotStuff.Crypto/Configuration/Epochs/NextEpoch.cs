@@ -92,7 +92,7 @@ internal sealed class NextEpoch
                 StateMachine = limits?.StateMachine ?? current.Limits.StateMachine,
                 TypedFormat = Math.Max(current.Limits.TypedFormat, limits?.TypedFormat ?? 1),
                 History = current.Limits.History + (salvage is not null && current.Limits.SignedCommands ? 1 : 0),
-                HistoryId = salvage?.HistoryAfter(current.Limits.HistoryId) ?? current.Limits.HistoryId,
+                HistoryId = current.Limits.HistoryId,
                 Revoked = revoked ?? RevocationList.Empty,
             },
             StateMachineVersion = stateMachineVersion ?? current.StateMachineVersion,
@@ -102,10 +102,10 @@ internal sealed class NextEpoch
         return After(current, (owners ?? new OwnerChanges()).ApplyTo(terms, current.Terms));
     }
 
-    /// <summary>Validates the terms as the successor of an epoch.</summary>
+    /// <summary>Validates the terms as the successor of an epoch, and gives them the id of their history.</summary>
     internal static NextEpoch After(EpochConfiguration current, EpochTerms terms)
     {
-        var next = EpochConfiguration.Create("the next epoch", terms.Normalized());
+        var next = EpochConfiguration.Create("the next epoch", EpochRules.InHistory(current, terms.Normalized()));
         return EpochRules.WhyNot(current, next) is { } problem
             ? throw new ConfigurationProblemException($"the next epoch: {problem}")
             : new NextEpoch(next, []);

@@ -32,7 +32,7 @@ internal sealed record DrillPlan(string GenesisFile, string BackupFile) : Offlin
     {
         var (statement, replica) = ("hotstuff/drill/1"u8.ToArray(), signer.Replica);
         return kept.Identities.Verify(replica, statement, signer.Sign(statement))
-            && kept.CreateScheme(new ShareCache()).VerifyShare(statement, new SignatureShare(replica, signer.SignShare(statement)))
+            && kept.CreateScheme(new ShareCache()).ProvesShare(statement, new SignatureShare(replica, signer.SignShare(statement)))
                 ? null
                 : $"it does not have the keys that {replica} had in epoch {kept.Epoch.Number}";
     }

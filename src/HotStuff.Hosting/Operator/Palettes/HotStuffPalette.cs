@@ -1,5 +1,4 @@
 using HotStuff.Client;
-using HotStuff.Cluster;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using static HotStuff.Operator.OperatorPalettes;

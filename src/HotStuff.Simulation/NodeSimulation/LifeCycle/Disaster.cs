@@ -78,6 +78,7 @@ internal sealed class Disaster(NodeWorld world, LifeEvent kind)
         _isClientTold = false;
         var starts = await LoseAsync(nodes, copies, backup);
         backup = copies.Combine(nodes, backup);
+        world.Chain.RollBackTo(backup);
         world.Operator.RollBackTo(backup.Last.Epoch, _distributed);
         site.MoveIn();
         await RestoreAsync(nodes, backup);
@@ -113,7 +114,6 @@ internal sealed class Disaster(NodeWorld world, LifeEvent kind)
 
     private async Task RestoreAsync(List<SimulatedNode> nodes, Backup backup)
     {
-        world.Chain.RollBackTo(backup);
         _signatures.Compare(nodes);
         if (RestoreChecks.WhyNotRunning(backup, await _backups.AskStatusAsync()) is null)
             world.Fail(Checks.Restores, "a replica may be restored as if the chain were running");

@@ -161,7 +161,8 @@ internal sealed class Operator
     {
         var suite = SignatureSuites.Get(Current.Signatures);
         var share = suite.GenerateKeys(1, 1, _process.RandomBytes).Secrets[0];
-        return new ReplicaKeys(Genesis.ChainId, suite, replica, _process.RandomBytes(ReplicaKeys.SecretSize), share).CreateSigner();
+        var keys = new ReplicaKeys(Genesis.ChainId, suite, replica, _process.RandomBytes(ReplicaKeys.SecretSize), share);
+        return (Current.FindNode(replica) is null ? keys.OfNewReplica() : keys).CreateSigner();
     }
 
     public static Validator Describe(ReplicaSigner keys) =>

@@ -271,6 +271,18 @@ public sealed class RestorePlanTests : IDisposable
             DrillPlan.WhyNoSalvage(plan, Chain.Genesis, new(running.Latest, []) { Epochs = running });
     }
 
+    [Theory]
+    [InlineData("ed25519")]
+    [InlineData("bls")]
+    public void A_drill_rejects_a_key_file_with_the_right_identity_and_another_share(string suite)
+    {
+        var (genesis, keys) = KeyGenerator.Create("drill", 4, ChainOptions.Default with { Signatures = suite });
+        var epoch = EpochConfiguration.Of(genesis);
+
+        Assert.Null(DrillPlan.WhyNoApproval(epoch, keys[0].CreateSigner()));
+        Assert.NotNull(DrillPlan.WhyNoApproval(epoch, keys[0].WithShare(keys[1].ShareSecret).CreateSigner()));
+    }
+
     [Fact]
     public void Copies_that_end_with_a_closing_block_need_the_next_epoch_or_an_explicit_height()
     {

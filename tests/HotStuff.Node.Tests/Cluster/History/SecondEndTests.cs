@@ -33,13 +33,7 @@ public sealed class SecondEndTests : IDisposable
     }
 
     [Fact]
-    public void A_drafter_cannot_give_a_restore_the_id_of_another_history() => Assert.All(
-        [Ordinary, Chain.Restored],
-        other => Assert.Throws<ConfigurationProblemException>(() =>
-            NextEpoch.After(Chain.First.Latest, Again.Latest.Terms with { Limits = Again.Latest.Limits with { HistoryId = other.Latest.Limits.HistoryId } })));
-
-    [Fact]
-    public void A_replica_follows_the_end_of_a_restore_only_when_two_validators_send_it_on_their_own_connections()
+    public void An_empty_replica_follows_the_end_of_a_restore_only_when_two_validators_send_it_on_their_own_connections()
     {
         var epochs = Start(Chain.First);
 
@@ -48,13 +42,28 @@ public sealed class SecondEndTests : IDisposable
         Assert.Equal([true], Send(epochs, Chain.Restored, 2));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_node_that_has_voted_or_committed_in_its_epoch_follows_a_restore_only_with_a_quorum(bool hasVoted)
+    {
+        var epochs = Start(Chain.First);
+        var vote = new Vote(Chain.Certify(Chain.Lost[0]).Statement, new SignatureShare(default, Signature.None));
+        if (hasVoted)
+            _store.Persist(SafetyRecord.Initial(Block.GenesisCertificate(Chain.Genesis.ChainId)) with { LastVote = vote });
+        else
+            _store.Commit([Chain.Lost[0]]);
+
+        Assert.Equal([false, false, true], Send(epochs, Chain.Restored, 1, 2, 3));
+    }
+
     [Fact]
-    public void A_replica_in_a_lost_epoch_stops_when_two_validators_show_a_restore()
+    public void A_replica_in_a_lost_epoch_stops_only_when_a_quorum_shows_a_restore()
     {
         var epochs = Start(Ordinary);
 
-        Assert.Equal([false], Send(epochs, Again, 1));
-        Assert.Throws<AbandonedStateException>(() => Send(epochs, Again, 2));
+        Assert.Equal([false, false], Send(epochs, Again, 1, 2));
+        Assert.Throws<AbandonedStateException>(() => Send(epochs, Again, 3));
     }
 
     [Theory]
@@ -101,7 +110,7 @@ public sealed class SecondEndTests : IDisposable
 
         var epochs = Start(Chain.End(Chain.Lost, NextEpoch.Draft(first, first.Validators.Add(joined))).Epochs);
 
-        Assert.Equal([false, false], Send(epochs, Chain.Restored, 3, 4));
+        Assert.Equal([false, false, false, false], Send(epochs, Chain.Restored, 1, 2, 3, 4));
     }
 
     // Each message names another sender.

@@ -1,6 +1,4 @@
-using HotStuff.Client;
 using HotStuff.Consensus;
-using HotStuff.StateMachine;
 
 namespace HotStuff.Cluster.Tests;
 

@@ -65,12 +65,22 @@ public sealed class PrintedStepTests
         cd ..
         says drafts hotstuff restore monday.backup --genesis 'my chain/genesis.json' --data data --lost-chain
         grep -x kv data/machine
-        eval "$(step 'hotstuff epoch salvage.*')"
+        hotstuff epoch salvage --genesis 'my chain/genesis.json' --backup monday.backup --restored $(< data/restore.id)
         hotstuff epoch approve epoch-1.json --key 'my chain/replica-0.key' --restored $(< data/restore.id) --yes
         hotstuff restore --salvage - --genesis 'my chain/genesis.json' --data data < epoch-1.json
         hotstuff node --genesis 'my chain/genesis.json' --key 'my chain/replica-0.key' --data data &
         started
         says 2 hotstuff kv get b --genesis 'my chain/genesis.json'
+        """);
+
+    [PlatformFact(Needs.Linux)]
+    public Task A_key_that_neither_epoch_lists_approves_nothing() => RunAsync("""
+        hotstuff keygen --replicas 1 --base-port $PORT
+        hotstuff node --key replica-0.key --data data &
+        started
+        hotstuff epoch draft --rotate 0 --out unused.json
+        hotstuff epoch draft --sessions 9000 --out next.json
+        fails 'is not a key of r0' hotstuff epoch approve next.json --key replica-0.key.next --yes
         """);
 
     [PlatformFact(Needs.Linux)]
