@@ -110,9 +110,9 @@ check_hang() {
 
 case $setup in
   hang) check_hang; exit ;;
-  signers) pods=(h-{0..3}) holder=signer options=(--signers --machine kv) ;;
-  program) pods=(h-0) holder=node options=(--program /app/Auctions --machine auction-house --state-machine-version 1) ;;
-  both) pods=(h-0) holder=signer options=(--signers --program /app/Auctions --machine auction-house --state-machine-version 1) ;;
+  signers) pods=(h-{0..3}) holder=signer options=(--signers --machine kv) terms=() ;;
+  program) pods=(h-0) holder=node options=(--program /app/Auctions --machine auction-house) terms=(--state-machine-version 1) ;;
+  both) pods=(h-0) holder=signer options=(--signers --program /app/Auctions --machine auction-house) terms=(--state-machine-version 1) ;;
   *) fail 'usage: tests/pods.sh [signers] [program] [both] [hang]' ;;
 esac
 options+=(--kubernetes --archive /srv/archive --backups /srv/backups)
@@ -121,7 +121,7 @@ step start
 start_kubelet
 add_image hotstuff "$repository/src/HotStuff.Host/bin/Release/net10.0"
 add_image program "$repository/samples/Auctions/bin/Release/net10.0"
-hotstuff provision --hosts "$(IFS=, && echo "${pods[*]}")" --days 100 "${options[@]}" > logs/operator
+hotstuff provision --hosts "$(IFS=, && echo "${pods[*]}")" --days 100 "${options[@]}" "${terms[@]}" > logs/operator
 apply production
 each_pod start_pod
 each_pod found_chain

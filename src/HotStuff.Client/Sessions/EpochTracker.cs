@@ -69,7 +69,7 @@ internal sealed class EpochTracker(WitnessedEpochs witnessed, LinkPool links, Ti
     {
         lock (_lock)
         {
-            if (witnessed.TakeDenials(links.Latest, _chain, _isConnected) is { } kept)
+            if (witnessed.TakeDenials(links.Latest, _chain) is { } kept)
                 ReturnTo(kept);
             Choose();
             witnessed.Observe(links.Latest, _chain);

@@ -85,7 +85,7 @@ internal sealed class ReplicaLink(
 
     public Welcome? Welcome => _connection?.Welcome;
 
-    public HistoryClaim Claim => new(Target, IsUp, ClaimedEpoch, HistoryMarks.In(Welcome));
+    public HistoryClaim Claim => new(Target, IsUp, ClaimedEpoch, HistoryMarks.In(Welcome)) { HasBlocks = Welcome?.Height > 0 };
 
     /// <summary>The last attempt's rejection, or null.</summary>
     public Refused? Refusal { get; private set; }

@@ -39,10 +39,9 @@ internal sealed class WitnessedEpochs(ClientOptions options)
     /// <summary>Gives up the verified epochs that a quorum denies, and returns the others; null if it gives up none.</summary>
     /// <param name="latest">The validators that the client trusts.</param>
     /// <param name="verified">The client's epochs, which may be ahead of the remembered ones.</param>
-    /// <param name="isConnected">Whether the client is past the comparison of its first connections.</param>
-    public EpochChain? TakeDenials(EpochLinks latest, EpochChain verified, bool isConnected)
+    public EpochChain? TakeDenials(EpochLinks latest, EpochChain verified)
     {
-        if (verified.Latest.Epoch <= Listed || latest.Choice(isConnected).LastUndenied(verified, _chain) is not { } last)
+        if (verified.Latest.Epoch <= Listed || latest.Choice(isConnected: true).LastUndenied(verified) is not { } last)
             return null;
         var kept = verified.UpTo(last > Listed ? last : Listed);
         if (kept.Latest.Epoch < _chain.Latest.Epoch)
@@ -61,8 +60,8 @@ internal sealed class WitnessedEpochs(ClientOptions options)
             return $"the replicas have another history than the genesis file: {Genesis.AskForRecentFile}";
         return _memory is null || latest.Epoch <= Listed
             ? null
-            : "the replicas may be down or starting; only if the members have reset the chain, "
-                + $"or restored it to before epoch {latest.Epoch.Number}, delete {_memory.FilePath}";
+            : "the replicas may be down, starting or without their data; only if the members have "
+                + $"restored the chain to before epoch {latest.Epoch.Number}, delete {_memory.FilePath}";
     }
 
     /// <summary>Writes in order, and not on a link's thread.</summary>

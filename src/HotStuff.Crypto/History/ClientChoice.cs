@@ -61,22 +61,16 @@ internal sealed record ClientChoice(Committee Committee, IReadOnlyList<HistoryCl
         Claims.Count(claim => claim.IsIn(verified.Latest.Epoch, verified)) >= Committee.OneHonest;
 
     /// <summary>The last epoch to keep if a quorum denies the later ones; otherwise null.</summary>
-    /// <param name="verified">The client's epochs.</param>
-    /// <param name="remembered">Those of them that it remembers.</param>
-    public Epoch? LastUndenied(EpochChain verified, EpochChain remembered)
+    public Epoch? LastUndenied(EpochChain verified)
     {
-        var shared = Claims.Select(claim => claim.ForkWith(verified) ?? EarlierEpochOf(claim))
+        var shared = Claims.Select(claim => claim.ForkWith(verified) ?? (WentOn(claim) ? claim.Epoch : null))
             .OfType<Epoch>().OrderDescending().ToList();
         // Faulty replicas can move this value in neither direction.
         return shared.Count < Committee.Quorum ? null : shared[Committee.MaxFaulty];
 
-        // A replica that has joined, or has new keys, passes through the earlier epochs while it catches up.
-        Epoch? EarlierEpochOf(HistoryClaim claim) =>
-            claim.IsUp && IsDenial(claim.Epoch) && verified.Find(claim.Epoch)?.Validators.Any(claim.IsOf) == true ? claim.Epoch : null;
-
-        // A connected client takes replicas in an earlier epoch for slow ones. But nobody runs in an epoch that a salvage has ended.
-        bool IsDenial(Epoch claimed) =>
-            verified.Find(claimed.Next)?.Salvage is not null || (!IsConnected && claimed < remembered.Latest.Epoch);
+        // A replica in an earlier epoch may be slow, or have lost its disk. But none keeps its blocks in an epoch that a salvage has ended.
+        bool WentOn(HistoryClaim claim) => claim is { IsUp: true, HasBlocks: true }
+            && verified.Find(claim.Epoch.Next)?.Salvage is not null && verified.Find(claim.Epoch)!.Validators.Any(claim.IsOf);
     }
 
     private Hesitation? WhyNotAccept(End end, bool hasHeardAll)

@@ -9,6 +9,9 @@ namespace HotStuff.Crypto;
 /// <param name="Marks">Some ends of epochs that it has followed (<see cref="MarkOf"/>).</param>
 internal sealed record HistoryClaim(Validator Validator, bool IsUp, Epoch Epoch, IReadOnlyList<(Epoch Ended, Digest Mark)> Marks)
 {
+    /// <summary>False if it has executed nothing, as with an empty disk.</summary>
+    public bool HasBlocks { get; init; }
+
     public static Digest? MarkOf(EpochChain chain, Epoch ended) =>
         chain.History.EndOf(ended) is { } end ? Digest.Of(SignedBytes.End(chain.Latest.ChainId, end)) : null;
 

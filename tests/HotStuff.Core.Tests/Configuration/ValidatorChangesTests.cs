@@ -20,6 +20,14 @@ public sealed class ValidatorChangesTests
     }
 
     [Fact]
+    public void A_replacement_on_the_machine_of_its_predecessor_has_the_same_ports()
+    {
+        var drafted = new ValidatorChanges { Replaced = "3", Hosts = "h3" }.Make(Current);
+
+        Assert.Equal(Current.Validators[3].Address, drafted.Keys!.Validators.Single(validator => validator.Replica.Index == 4).Address);
+    }
+
+    [Fact]
     public void A_draft_says_which_ports_a_new_replica_has_and_they_are_those_of_the_chain()
     {
         var present = EpochConfiguration.Of(KeyGenerator.Create("test", 4, address: PortPlan.From(20_000).Local).Genesis);

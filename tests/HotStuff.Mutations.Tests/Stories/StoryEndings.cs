@@ -82,7 +82,7 @@ internal sealed class StoryEndings(StoryChain chain)
         (EpochChain? Others, EpochChain? Founder, bool IsConnected)[] cases = [(head, unused, false), (head, unused, true), (null, null, true)];
         foreach (var (others, founder, isConnected) in cases.Where(_ => unused.Latest.Committee.Size > 1))
         {
-            var chosen = Choose(head, head, one => one.Index == Hostile ? unused : one.Index == 0 ? founder : others, isConnected);
+            var chosen = Choose(head, one => one.Index == Hostile ? unused : one.Index == 0 ? founder : others, isConnected);
             Check(chosen.Chain.End?.Statement == head.End?.Statement, "Cancelled", () => "a client follows a salvage that has not begun");
         }
     }
@@ -93,26 +93,22 @@ internal sealed class StoryEndings(StoryChain chain)
         var committee = known.Latest.Committee;
         if (committee.Validators.Count(one => one.Index != Hostile && Staying(head, known, one)) < committee.Quorum)
             return;
-        // It may have followed the last end without enough witnesses to remember it.
-        foreach (var remembered in new[] { known, known.UpTo(new Epoch(Math.Max(0, known.Latest.Epoch.Number - 1))) })
-        {
-            var chosen = Choose(known, remembered, one => one.Index == Hostile ? hostile : head, isConnected);
-            Check(
-                chosen.Hesitation == Hesitation.None && chosen.Chain.End?.Statement == head.End?.Statement,
-                "ClientFollows",
-                () => $"a client of epoch {known.Latest.Epoch.Number} ends in epoch {chosen.Chain.Latest.Epoch.Number}: {chosen.Hesitation}");
-        }
+        var chosen = Choose(known, one => one.Index == Hostile ? hostile : head, isConnected);
+        Check(
+            chosen.Hesitation == Hesitation.None && chosen.Chain.End?.Statement == head.End?.Statement,
+            "ClientFollows",
+            () => $"a client of epoch {known.Latest.Epoch.Number} ends in epoch {chosen.Chain.Latest.Epoch.Number}: {chosen.Hesitation}");
     }
 
     private static bool Staying(EpochChain head, EpochChain earlier, ReplicaId replica) =>
         head.Latest.Committee.Contains(replica) && earlier.Latest.Committee.Contains(replica);
 
     /// <summary>What a client does if each of its validators proves a chain, or is down.</summary>
-    private static ChosenEpochs Choose(EpochChain known, EpochChain remembered, Func<ReplicaId, EpochChain?> shown, bool isConnected)
+    private static ChosenEpochs Choose(EpochChain known, Func<ReplicaId, EpochChain?> shown, bool isConnected)
     {
         var validators = known.Latest.Validators;
         var choice = new ClientChoice(known.Latest.Committee, [.. validators.Select(one => ClaimOf(one, shown(one.Replica)))], isConnected);
-        var kept = choice.LastUndenied(known, remembered) is { } last ? known.UpTo(last) : known;
+        var kept = choice.LastUndenied(known) is { } last ? known.UpTo(last) : known;
         var proofs = validators.Select(one => shown(one.Replica)).OfType<EpochChain>().Select(one => new ProvenChain(one, IsOfValidator: true));
         return choice.Extend(kept, proofs, hasHeardAll: true);
     }
@@ -121,5 +117,8 @@ internal sealed class StoryEndings(StoryChain chain)
         validator,
         IsUp: shown is not null,
         shown?.Latest.Epoch ?? Epoch.Genesis,
-        [.. (shown?.Since(Epoch.Genesis) ?? []).Select(one => (one.End.Epoch, HistoryClaim.MarkOf(shown!, one.End.Epoch)!.Value))]);
+        [.. (shown?.Since(Epoch.Genesis) ?? []).Select(one => (one.End.Epoch, HistoryClaim.MarkOf(shown!, one.End.Epoch)!.Value))])
+    {
+        HasBlocks = true,
+    };
 }

@@ -1,4 +1,3 @@
-using HotStuff.Crypto;
 using static HotStuff.Mutations.Tests.Story;
 using static HotStuff.Mutations.Tests.StorySearch;
 

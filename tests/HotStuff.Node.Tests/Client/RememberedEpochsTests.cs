@@ -57,7 +57,6 @@ public sealed class RememberedEpochsTests : IAsyncLifetime, IDisposable
     }
 
     [Theory]
-    [InlineData(1, 0)]
     [InlineData(1, 1)]
     [InlineData(1, 3)]
     [InlineData(2, 1)]
@@ -89,6 +88,17 @@ public sealed class RememberedEpochsTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task A_quorum_that_has_lost_its_disks_makes_a_client_forget_nothing()
+    {
+        var real = After(First, 2);
+        Memory.Remember(real);
+
+        await AskAsync();
+
+        AssertRemembers(real);
+    }
+
+    [Fact]
     public async Task New_validators_that_are_catching_up_make_a_client_forget_nothing()
     {
         var real = await _cluster.NextAsync(First, [0, 4, 5, 6]);
@@ -114,8 +124,9 @@ public sealed class RememberedEpochsTests : IAsyncLifetime, IDisposable
     {
         Memory.Remember(After(First, 1));
         Directory.CreateDirectory($"{Memory.FilePath}.new");
+        Enter(After(First, 2, height: 6));
 
-        Assert.Equal(Epoch.Genesis, (await AskAsync()).Configuration.Epoch);
+        Assert.Equal(new Epoch(2), (await AskAsync()).Configuration.Epoch);
     }
 
     [Fact]

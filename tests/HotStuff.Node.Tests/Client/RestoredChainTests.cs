@@ -56,6 +56,18 @@ public sealed class RestoredChainTests : IAsyncLifetime
         Assert.Equal(Command, (await client.SubmitAsync(Command).Soon()).Result.ToArray());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Validators_in_the_epoch_before_a_salvage_deny_it_only_if_they_have_blocks(bool hasBlocks)
+    {
+        var claims = _restored.Latest.Validators.Select(one => new HistoryClaim(one, IsUp: true, Epoch.Genesis, []) { HasBlocks = hasBlocks });
+
+        var last = new ClientChoice(_restored.Latest.Committee, [.. claims], IsConnected: false).LastUndenied(_restored);
+
+        Assert.Equal(hasBlocks ? Epoch.Genesis : null, last);
+    }
+
     [Fact]
     public async Task A_client_in_a_lost_epoch_follows_the_quorum_into_the_restored_history_where_its_old_receipts_do_not_verify()
     {

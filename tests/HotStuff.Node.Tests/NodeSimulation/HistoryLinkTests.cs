@@ -1,5 +1,4 @@
 using System.Globalization;
-using HotStuff.StateMachine;
 using Xunit.Abstractions;
 
 namespace HotStuff.NodeSimulation.Tests;

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json.Nodes;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -15,6 +16,7 @@ internal sealed class MemberKey
 
     private readonly StoredKey _identity;
     private readonly StoredKey? _share;
+    private string? _file;
 
     private MemberKey(Member member, StoredKey identity, StoredKey? share)
     {
@@ -46,7 +48,7 @@ internal sealed class MemberKey
         var share = member.ShareKey.Length > 0 ? StoredKey.Read(fields, "shareSecret", Pkcs11Hsm.Shared) : null;
         fields.NoOthers();
         return identity.PublicKey == member.IdentityKey
-            ? new MemberKey(member, identity, share)
+            ? new MemberKey(member, identity, share) { _file = path }
             : throw fields.Problem("identitySecret", "the secret of a different key", "the secret of member.identityKey");
     }
 
@@ -61,6 +63,7 @@ internal sealed class MemberKey
         if (_share is not null)
             json["shareSecret"] = _share.Encode();
         ConfigurationFile.CreateSecret(path, GenesisFile.ToBytes(json));
+        ConfigurationFile.Replace(MarksOf(_file = path), ReadOnlyMemory<byte>.Empty);
     }
 
     /// <summary>Writes the key file of this owner's replica on a chain. For a threshold scheme, the ceremony has written it.</summary>
@@ -71,14 +74,13 @@ internal sealed class MemberKey
             if (!File.Exists(path))
             {
                 var suite = SignatureSuites.Get(terms.Signatures);
-                ReplicaKeyFile.Save(path, new ReplicaKeys(terms.ChainId, suite, validator.Replica, _identity, _share).OfNewReplica());
+                ReplicaKeyFile.Save(path, Marked(new ReplicaKeys(terms.ChainId, suite, validator.Replica, _identity, _share)));
             }
         }
         else if (!File.Exists(path) && terms.Observers.Contains(validator))
         {
             var suite = SignatureSuites.Get(terms.Signatures);
-            var keys = ReplicaKeys.CreateOutsideGroup(terms.ChainId, suite, validator.Replica, IdentitySecret);
-            ReplicaKeyFile.Save(path, keys.OfNewReplica());
+            ReplicaKeyFile.Save(path, Marked(ReplicaKeys.CreateOutsideGroup(terms.ChainId, suite, validator.Replica, IdentitySecret)));
         }
         else if (!File.Exists(path))
         {
@@ -101,6 +103,22 @@ internal sealed class MemberKey
         var aside = Path.Combine(Path.GetDirectoryName(path)!, $"replica-{seat.Replica.Index}.chain-{seat.Chain}.key");
         File.Move(path, aside, overwrite: SeatIn(aside) == seat);
         return aside;
+    }
+
+    private static string MarksOf(string keyFile) => $"{keyFile}.first-start";
+
+    /// <summary>
+    /// A replica's key can be derived again after a loss. So only the folder in which the member's key was created gives out a
+    /// <see cref="FirstStart"/>, once for each chain. A file there lists those chains.
+    /// </summary>
+    private ReplicaKeys Marked(ReplicaKeys keys)
+    {
+        var (marks, line) = (MarksOf(_file!), $"{keys.Chain.Hash}");
+        var given = File.Exists(marks) ? ConfigurationFile.ReadText(marks, MaxFileBytes) : null;
+        if (given is null || given.Contains(line, StringComparison.Ordinal))
+            return keys;
+        ConfigurationFile.Replace(marks, Encoding.UTF8.GetBytes($"{given}{line}\n"));
+        return keys.OfNewReplica();
     }
 
     /// <summary>Null unless the key file has this key's secrets.</summary>

@@ -58,7 +58,7 @@ internal sealed record ValidatorChanges
         var rotated = Named("--rotate", Rotated, current.Validators, "replicas");
         var promoted = Named("--promote", Promoted, current.Observers, "observers");
         var generated = replaced.Count + Added;
-        var addresses = Addresses(current, generated);
+        var addresses = Addresses(current, replaced, generated);
         var joining = Enumerable.Range(0, generated).Select(i => (Replica: NumberOf(i), Address: addresses(i))).ToList();
         var admitted = Admitted.Select((node, i) => node with { Replica = NumberOf(generated + i) }).ToList();
         var voting = AddsObservers ? replaced.Count : generated;
@@ -109,7 +109,7 @@ internal sealed record ValidatorChanges
                 + string.Join(", ", allowed.Select(node => $"{node.Replica.Index}").DefaultIfEmpty("there are none")))),
     ];
 
-    private Func<int, ReplicaAddress> Addresses(EpochConfiguration current, int joining)
+    private Func<int, ReplicaAddress> Addresses(EpochConfiguration current, List<Validator> replaced, int joining)
     {
         var plan = BasePort is { } port ? PortPlan.From(port) : PortPlan.Of(current.Validators);
         if (Hosts is null)
@@ -125,8 +125,10 @@ internal sealed record ValidatorChanges
                 $"--hosts names {names.Length} hosts; allowed: one for each of the {joining} new replicas");
         }
 
-        // Replicas on one host need distinct ports.
+        // Replicas on one host need distinct ports. But a replacement takes over a machine that its predecessor had for itself.
         var taken = current.Terms.Nodes.Select(node => node.Address.Host).ToList();
+        var vacated = replaced.Select(old => old.Address.Host).Where(host => taken.Count(host.Equals) == 1).ToList();
+        taken.RemoveAll(vacated.Contains);
         return i => new ReplicaAddress(names[i], plan.Of(taken.Concat(names.Take(i)).Count(host => host == names[i])));
     }
 }

@@ -100,7 +100,7 @@ internal static class RenewedKeyFile
         {
             throw new ConfigurationProblemException(
                 $"{keys.Replica} has a new share key in epoch {next.Epoch.Number}, which is neither in {renewed} nor in {shareFile}; "
-                + "get the file from the operator who generated the keys");
+                + "get the file from the operator who generated the keys. For a salvage, use your key of the restored epoch instead");
         }
 
         var whole = keys.WithShare(ShareSecret.Load(shareFile, next.ChainId, keys.Replica).Secret);

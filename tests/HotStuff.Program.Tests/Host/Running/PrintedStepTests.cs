@@ -221,6 +221,40 @@ public sealed class PrintedStepTests
         """);
 
     [PlatformFact(Needs.Linux)]
+    public Task A_machine_that_remembers_a_later_epoch_keeps_it_and_founds_nothing_after_a_lost_disk() => RunAsync("""
+        hotstuff keygen --replicas 1 --base-port $PORT
+        hotstuff node --key replica-0.key --data lost &
+        started
+        hotstuff epoch draft --sessions 9000
+        hotstuff epoch approve epoch-1.json --key replica-0.key --yes
+        hotstuff epoch submit epoch-1.json
+        hotstuff status
+        kill $!; wait $!
+        hotstuff node --key replica-0.key --data empty &
+        started
+        hotstuff status || true
+        fails 'the chain has run before' hotstuff pbm hotstuff found
+        """);
+
+    [PlatformFact(Needs.Linux)]
+    public Task A_replica_key_that_is_derived_again_cannot_found_the_chain() => RunAsync("""
+        hotstuff member create alpha --host 127.0.0.1 --authority
+        hotstuff member assemble alpha.member.json --chain rejected --machine kv
+        hotstuff member check genesis.json
+        rm genesis.json replica-0.key.first-start
+        hotstuff member assemble alpha.member.json --chain shop --machine kv
+        hotstuff member check genesis.json
+        rm replica-0.key.first-start replica-0.key
+        hotstuff member check genesis.json
+        test ! -e replica-0.key.first-start
+        mkdir copy
+        cp member.key genesis.json copy
+        cd copy
+        hotstuff member check genesis.json
+        test "$(ls replica-0.key*)" = replica-0.key
+        """);
+
+    [PlatformFact(Needs.Linux)]
     public Task A_replica_without_its_first_start_waits_for_the_command_that_founds_the_chain() => RunAsync("""
         hotstuff keygen --replicas 1 --base-port $PORT
         rm replica-0.key.first-start
