@@ -100,7 +100,8 @@ internal static class RenewedKeyFile
         {
             throw new ConfigurationProblemException(
                 $"{keys.Replica} has a new share key in epoch {next.Epoch.Number}, which is neither in {renewed} nor in {shareFile}; "
-                + "get the file from the operator who generated the keys. For a salvage, use your key of the restored epoch instead");
+                + (next.Salvage is null ? "" : "use your key of the restored epoch, or else ")
+                + "get the file from the operator who generated the keys");
         }
 
         var whole = keys.WithShare(ShareSecret.Load(shareFile, next.ChainId, keys.Replica).Secret);
