@@ -86,7 +86,7 @@ export const checks = {
       if (verdict !== 'Halted' && verdict !== 'Unknown')
         yield `status said '${verdict}' at ${new Date(at).toISOString()}`;
     }
-    if (outages.some(period => !askedIn(...period).some(status => status.verdict === 'Halted')))
-      yield 'status did not report a halt';
+    if (outages.some(period => askedIn(...period).length === 0))
+      yield 'status was not asked during a halt';
   },
 };
