@@ -63,13 +63,13 @@ internal sealed record ClientChoice(Committee Committee, IReadOnlyList<HistoryCl
     /// <summary>The last epoch to keep if a quorum denies the later ones; otherwise null.</summary>
     public Epoch? LastUndenied(EpochChain verified)
     {
-        var shared = Claims.Select(claim => claim.ForkWith(verified) ?? (WentOn(claim) ? claim.Epoch : null))
+        var shared = Claims.Select(claim => claim.ForkWith(verified) ?? (HasContinued(claim) ? claim.Epoch : null))
             .OfType<Epoch>().OrderDescending().ToList();
         // Faulty replicas can move this value in neither direction.
         return shared.Count < Committee.Quorum ? null : shared[Committee.MaxFaulty];
 
         // A replica in an earlier epoch may be slow, or have lost its disk. But none keeps its blocks in an epoch that a salvage has ended.
-        bool WentOn(HistoryClaim claim) => claim is { IsUp: true, HasBlocks: true }
+        bool HasContinued(HistoryClaim claim) => claim is { IsUp: true, HasBlocks: true }
             && verified.Find(claim.Epoch.Next)?.Salvage is not null && verified.Find(claim.Epoch)!.Validators.Any(claim.IsOf);
     }
 

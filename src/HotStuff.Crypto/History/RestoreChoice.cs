@@ -59,8 +59,8 @@ internal static class RestoreChoice
     }
 
     /// <summary>
-    /// Why a copy that went on beyond the block of a salvage stops the restore; null if it does not. The salvage may have been a rehearsal
-    /// that the chain never followed, so only the member's own knowledge can set that copy aside.
+    /// Why a copy that continued beyond the block of a salvage stops the restore; null if it does not. The salvage may have been a
+    /// rehearsal that the chain never followed, so only the member's own knowledge can set that copy aside.
     /// </summary>
     /// <param name="combined">The epochs of all copies.</param>
     /// <param name="known">The epochs of the genesis file, and the remembered ones.</param>
@@ -70,7 +70,8 @@ internal static class RestoreChoice
     public static string? WhyDisputed(
         EpochChain combined, EpochChain known, string copy, QuorumCertificate head, Func<EndStatement, string> holderOf) =>
         IsGivenUp(head, combined) && combined.History.EndOf(head.Statement.Epoch) is { } end && known.History.EndOf(end.Epoch) != end
-            ? Contradiction(holderOf(end), copy, $"the first has a salvage of epoch {end.Epoch.Number}, and the second went on without it")
+            ? Contradiction(
+                holderOf(end), copy, $"the first has a salvage of epoch {end.Epoch.Number}, and the second continued without it")
             : null;
 
     public static string Unknown(Epoch epoch) =>

@@ -58,7 +58,7 @@ public sealed class StoryMutations(ITestOutputHelper output) : MutationTests(out
         new("an empty disk needs a quorum of witnesses", Replica, "isSalvage && HasTakenPart", "isSalvage", [Hunt], ["Noticed"]),
         new("f+1 witnesses stop a node", Replica, "Known.Latest.Committee.Quorum", "Known.Latest.Committee.OneHonest", [Hunt], ["Cancelled", "OneHistory"]),
         new("f+1 witnesses take a client from f+1 others", Client, "&& against < Committee.OneHonest", "", [Hunt], ["Cancelled"]),
-        new("a client stays in a cancelled salvage", Client, "(WentOn(claim) ?", "(false && WentOn(claim) ?", [Hunt], ["ClientFollows"]),
+        new("a client stays in a cancelled salvage", Client, "(HasContinued(claim) ?", "(false && HasContinued(claim) ?", [Hunt], ["ClientFollows"]),
     ];
 
     public static TheoryData<string> Names => NamesOf(Mutants);

@@ -39,7 +39,7 @@ internal sealed class StoryOperators(StoryChain chain)
     }
 
     /// <summary>
-    /// The members have once approved a salvage with their real keys, while the chain went on. The hostile member hands in a backup of
+    /// The members have once approved a salvage with their real keys, while the chain continued. The hostile member hands in a backup of
     /// its first block, or of a second site that has rehearsed it. That influences nothing else, so it is not part of a story's state.
     /// </summary>
     public void CheckRehearsal(Story story, Moment copy)

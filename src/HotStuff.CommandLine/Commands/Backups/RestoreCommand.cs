@@ -26,7 +26,7 @@ internal sealed class RestoreCommand : FileCommand
     private readonly CopyOptions _copies = new();
     private readonly CurrentReplicas _current = new();
     private readonly Option<bool> _lostChain = NewOption.Flag(
-        "--lost-chain", "The chain cannot go on: prepares to restart it from the copies, and prints the id that the salvage must name");
+        "--lost-chain", "The chain cannot continue: prepares to restart it from the copies, and prints the id that the salvage must name");
 
     private readonly Option<string?> _salvage = NewOption.FileOrPipe(
         "--salvage", "Completes a restore with --lost-chain, from the file that the members have approved; - for a pipe");

@@ -79,7 +79,7 @@ public sealed class RestorePlanTests : IDisposable
 
     [Fact]
     public void A_copy_that_went_on_without_an_unknown_salvage_stops_the_restore() => AssertFails(
-        "rehearsed and real contradict each other, because the first has a salvage of epoch 0, and the second went on without it",
+        "rehearsed and real contradict each other, because the first has a salvage of epoch 0, and the second continued without it",
         () => Plan(BackupOf("real", Blocks), Archive("rehearsed", Chain.Kept, Chain.Restored)));
 
     [Fact]
