@@ -11,6 +11,8 @@ if (args is ["identifiers", var identifiers])
     return IdentifierLoad.Run(int.Parse(identifiers, System.Globalization.CultureInfo.InvariantCulture));
 if (args is ["copy", var rows])
     return await CopySpeed.RunAsync(int.Parse(rows, System.Globalization.CultureInfo.InvariantCulture));
+if (args is ["rows", var count])
+    return await BulkRows.RunAsync(int.Parse(count, System.Globalization.CultureInfo.InvariantCulture));
 if (args is ["views", var replicas])
     return ViewCost.Run(int.Parse(replicas, System.Globalization.CultureInfo.InvariantCulture));
 if (args is ["files"])

@@ -110,8 +110,8 @@ public static class Contract
             yield return $"table {table.Name}: {table.KeyFormat.Name} -> {RecordTypes.NameOf(table.GetType().GenericTypeArguments[1])}";
             foreach (var index in table.Indexes.Where(index => index.Declaration.Since <= version))
             {
-                var unique = index.Declaration.IsUnique ? " unique" : "";
-                yield return $"index {index.Declaration.Name} of {table.Name}: {index.KeyFormat.Name}{unique}";
+                var (many, unique) = (index.Declaration.HasManyKeys ? "many " : "", index.Declaration.IsUnique ? " unique" : "");
+                yield return $"index {index.Declaration.Name} of {table.Name}: {many}{index.KeyFormat.Name}{unique}";
                 keys.Add(index.KeyFormat);
             }
         }

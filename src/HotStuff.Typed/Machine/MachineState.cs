@@ -79,6 +79,9 @@ internal sealed class MachineState
     /// <summary>What the last request or timer did, which its response does not show. Not replicated.</summary>
     public (bool WasRepeated, long? Change) LastRun { get; set; }
 
+    /// <summary>Sums the writes to indexes with several keys, for a <see cref="RowWalk"/>. Only its growth is deterministic.</summary>
+    public long IndexedWeight { get; set; }
+
     public FormatRules FormatRulesOf(int format) => _formats[format];
 
     /// <summary>Prepares for a query that is not in a block.</summary>

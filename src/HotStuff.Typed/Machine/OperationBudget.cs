@@ -23,6 +23,9 @@ internal sealed class OperationBudget(IServiceRules rules, MachineState state)
     /// <summary>Called after each request with its name, its operations and its budget.</summary>
     public Action<string, long, long>? Counted { get; set; }
 
+    /// <summary>Outside a request, only its decrease is the same on all replicas.</summary>
+    public long Remaining => _limit - _spent;
+
     /// <exception cref="BudgetExceededException">Also if the rules have caught it, or have thrown something else in its place.</exception>
     public T Run<T>(string name, Func<T> request)
     {
@@ -46,12 +49,14 @@ internal sealed class OperationBudget(IServiceRules rules, MachineState state)
     }
 
     /// <summary>Counts one operation that reads or writes this much JSON.</summary>
-    public void Spend(int bytes = 0)
+    public void Spend(int bytes = 0) => SpendOperations(1 + (bytes / BytesPerOperation));
+
+    public void SpendOperations(int count)
     {
         // A recursion along a cycle of rows may overflow the stack within the budget. Only a query may fail for such a local reason.
         if (!state.Tables.IsCommand)
             RuntimeHelpers.EnsureSufficientExecutionStack();
-        _spent += 1 + (bytes / BytesPerOperation);
+        _spent += count;
         if (_spent > _limit)
             throw _exceeded = new BudgetExceededException(_limit);
     }

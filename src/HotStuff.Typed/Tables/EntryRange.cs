@@ -24,6 +24,8 @@ internal sealed record EntryRange(byte[] Prefix, byte[] First, byte[] Limit, boo
 
     public EntryRange StartingWith(byte[] start) => From(start).Before(KeyValueCommand.EndOf(start));
 
+    public bool Contains(byte[] key) => !IsBelow(key, First) && IsBelow(key, Limit);
+
     public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(CommandStore store) =>
         IsDescending ? store.ScanDown(First, Limit) : store.Scan(First, Limit);
 
@@ -37,7 +39,7 @@ internal sealed record EntryRange(byte[] Prefix, byte[] First, byte[] Limit, boo
     /// <summary>The entries that follow a cursor. Its key is only compared, never decoded, so any bytes are safe.</summary>
     public EntryRange After(string cursor)
     {
-        if (KeyOf(cursor) is not { } key || IsBelow(key, First) || !IsBelow(key, Limit))
+        if (KeyOf(cursor) is not { } key || !Contains(key))
             throw new CallerMistakeException("the cursor is not from a page of this range: start again without a cursor");
         return IsDescending ? Before(key) : From([.. key, 0]);
     }

@@ -145,20 +145,18 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         return true;
     }
 
-    /// <summary>The rows starting at a key, inclusive.</summary>
-    public IEnumerable<KeyValuePair<TKey, TRow>> From(TKey first) => ByKey().From(first);
+    /// <inheritdoc cref="TableRange{TOrder, TKey, TRow}.From"/>
+    public TableRange<TKey, TKey, TRow> From(TKey first) => ByKey().From(first);
 
-    /// <summary>The rows from one key (inclusive) to another (exclusive).</summary>
-    public IEnumerable<KeyValuePair<TKey, TRow>> Between(TKey first, TKey limit) => ByKey().Between(first, limit);
+    /// <inheritdoc cref="TableRange{TOrder, TKey, TRow}.Between"/>
+    public TableRange<TKey, TKey, TRow> Between(TKey first, TKey limit) => ByKey().Between(first, limit);
 
     /// <summary>The rows whose key has the given first part. The key must be a tuple or a record.</summary>
-    public IEnumerable<KeyValuePair<TKey, TRow>> Within<TFirst>(TFirst first)
+    public TableRange<TKey, TKey, TRow> Within<TFirst>(TFirst first)
         where TFirst : notnull => ByKey().Within(first);
 
-    /// <summary>The rows whose key starts with the given parts. The key must be a tuple or a record.</summary>
-    /// <exception cref="ArgumentException">The key has fewer parts, or parts of other types.</exception>
-    public IEnumerable<KeyValuePair<TKey, TRow>> Within(object first, object second, params object[] rest) =>
-        ByKey().Within(first, second, rest);
+    /// <inheritdoc cref="TableRange{TOrder, TKey, TRow}.Within(object, object, object[])"/>
+    public TableRange<TKey, TKey, TRow> Within(object first, object second, params object[] rest) => ByKey().Within(first, second, rest);
 
     /// <summary>All rows in key order, as a range that can be narrowed, reversed and read in pages.</summary>
     public TableRange<TKey, TKey, TRow> ByKey() =>
@@ -175,7 +173,10 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
             ?? throw new ArgumentException($"The index {declared.Name} was not passed to the table {_name}.", nameof(index));
         if (!IsActive(stored))
             throw new InvalidOperationException($"Use the index {declared.Name} of the table {_name} only if Version >= {declared.Since}.");
-        var source = new RowSource<TKey, TRow>(Owner, State, stored.KeyFormat, Find: entry => RowAt(stored, entry.Key), Parse);
+        var source = new RowSource<TKey, TRow>(Owner, State, stored.KeyFormat, Find: entry => RowAt(stored, entry.Key), Parse)
+        {
+            Many = declared.HasManyKeys ? new(stored, (entry, row) => EntriesOf(stored, entry, row)) : null,
+        };
         return new(source, EntryRange.Of(stored.Prefix));
     }
 
@@ -261,6 +262,15 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         return KeyValuePair.Create(key, json);
     }
 
+    private List<byte[]> EntriesOf(StoredIndex index, KeyValuePair<byte[], byte[]> stored, TRow row)
+    {
+        var rules = JsonRulesOf(index);
+        var indexed = rules == Owner.JsonRules ? row : ReadableRowOf(stored.Value, JsonIn(rules));
+        return index.EntriesOfStored(Owner, indexed, stored.Key.AsSpan(_prefix.Length)) ?? [];
+    }
+
+    private JsonRules JsonRulesOf(StoredIndex index) => TypedFormats.JsonRulesOfIndex(Owner, Math.Max(_since, index.Declaration.Since));
+
     private bool IsActive(StoredIndex index) => index.Declaration.Since <= Owner.Version;
 
     /// <summary>Checks a write against all indexes before anything changes. The JSON is null for a removal.</summary>
@@ -275,14 +285,14 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         for (var i = 0; i < active.Length; i++)
         {
             Owner.Budget.Spend();
-            if (TypedFormats.JsonRulesOfIndex(Owner, Math.Max(_since, active[i].Declaration.Since)) is var rules && rules != read.Rules)
+            if (JsonRulesOf(active[i]) is var rules && rules != read.Rules)
             {
                 var type = rules == Owner.JsonRules ? Json : JsonIn(rules);
                 // The caller's object may differ from the row that a later write reads back, for example in a member of a later version.
                 read = (rules, ReadableRowOf(stored, type), json is null ? null : (object?)JsonSerializer.Deserialize(json, type));
             }
 
-            updates[i] = active[i].Plan(State, key[_prefix.Length..], read.Before, read.After);
+            updates[i] = active[i].Plan(Owner, key[_prefix.Length..], read.Before, read.After);
         }
 
         return updates;
@@ -291,7 +301,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     private void UpdateIndexes(IndexUpdate[] updates)
     {
         foreach (var update in updates)
-            update.WriteTo(State);
+            update.WriteTo(Owner);
     }
 
     private void AddToCount(int rows)

@@ -11,6 +11,9 @@ internal sealed class CallerMistakeException(string message) : ArgumentException
 {
     public static CallerMistakeException RowTooLarge(string table, int bytes, int limit) =>
         new(FormattableString.Invariant($"a row of the table {table} has {bytes} bytes; allowed: {limit}"));
+
+    public static CallerMistakeException TooManyKeys(string table, string index) =>
+        new(FormattableString.Invariant($"a row of the table {table} has more than {StoredIndex.MaxKeysOfRow} keys in the index {index}"));
 }
 
 /// <summary>A range's key, or a part of it, is null. An empty range would wrongly say that no row has that key.</summary>

@@ -21,8 +21,12 @@ public sealed class TableRange<TOrder, TKey, TRow> : IEnumerable<KeyValuePair<TK
 
     private readonly RowSource<TKey, TRow> _source;
     private readonly EntryRange _entries;
+    private readonly Func<TKey, TRow, bool>? _filter;
 
-    internal TableRange(RowSource<TKey, TRow> source, EntryRange entries) => (_source, _entries) = (source, entries);
+    internal TableRange(RowSource<TKey, TRow> source, EntryRange entries, Func<TKey, TRow, bool>? filter = null) =>
+        (_source, _entries, _filter) = (source, entries, filter);
+
+    private bool HasRowAtEachEntry => _filter is null && _source.Many is null;
 
     /// <summary>The rows with exactly this key.</summary>
     public TableRange<TOrder, TKey, TRow> EqualTo(TOrder key) => With(_entries.StartingWith(BytesOf(key)));
@@ -49,6 +53,17 @@ public sealed class TableRange<TOrder, TKey, TRow> : IEnumerable<KeyValuePair<TK
     /// <summary>The same rows, starting with the highest key.</summary>
     public TableRange<TOrder, TKey, TRow> Descending() => With(_entries with { IsDescending = true });
 
+    /// <summary>The rows that meet a condition. Unlike LINQ's <c>Where</c>, it returns a range, which can be read in pages.</summary>
+    /// <remarks>
+    /// A page ends once it has used half of the request's remaining table operations, so it can be short or empty although more rows
+    /// follow. Its cursor then has the keys of a row that the condition may have rejected.
+    /// </remarks>
+    public TableRange<TOrder, TKey, TRow> Filter(Func<TKey, TRow, bool> condition)
+    {
+        ArgumentNullException.ThrowIfNull(condition);
+        return new(_source, _entries, _filter is { } earlier ? (key, row) => earlier(key, row) && condition(key, row) : condition);
+    }
+
     /// <summary>Reads one page of rows. An invalid size or cursor ends the request with <see cref="RefusalKind.NotUnderstood"/>.</summary>
     /// <param name="size">The maximum number of rows, from 1 to 1,000. A page ends earlier if its rows would exceed 4 MiB.</param>
     /// <param name="cursor">The <see cref="TablePage{TItem}.Next"/> of the previous page; null or empty for the first page.</param>
@@ -61,20 +76,29 @@ public sealed class TableRange<TOrder, TKey, TRow> : IEnumerable<KeyValuePair<TK
         if (size is < 1 or > MaxPageSize)
             throw new CallerMistakeException(FormattableString.Invariant($"the page size is {size}; allowed: 1 to {MaxPageSize}"));
         var rest = string.IsNullOrEmpty(cursor) ? _entries : _entries.After(cursor);
-        // One more entry tells whether there is a next page.
-        var entries = FittingPage(_source.Scan(rest).Take(size + 1), withNext: true).ToList();
-        var rows = FittingPage(entries.Take(size).Select(_source.Find), withNext: false).Select(_source.Parse).ToList();
-        var next = entries.Count > rows.Count ? _entries.CursorAt(entries[rows.Count - 1].Key) : null;
-        return new TablePage<TItem>([.. rows.Select(row => selector(row.Key, row.Value))], next);
+        var (rows, last) = HasRowAtEachEntry ? ReadPage(rest, size) : SieveOf(rest).ReadPage(size);
+        return new TablePage<TItem>([.. rows.Select(row => selector(row.Key, row.Value))], last is null ? null : _entries.CursorAt(last));
     }
 
     /// <inheritdoc/>
-    public IEnumerator<KeyValuePair<TKey, TRow>> GetEnumerator() =>
-        _source.Scan(_entries).Select(entry => _source.Parse(_source.Find(entry))).GetEnumerator();
+    public IEnumerator<KeyValuePair<TKey, TRow>> GetEnumerator() => HasRowAtEachEntry
+        ? _source.Scan(_entries).Select(entry => _source.Parse(_source.Find(entry))).GetEnumerator()
+        : SieveOf(_entries).ReadAll().GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    private TableRange<TOrder, TKey, TRow> With(EntryRange entries) => new(_source, entries);
+    private TableRange<TOrder, TKey, TRow> With(EntryRange entries) => new(_source, entries, _filter);
+
+    private RowSieve<TKey, TRow> SieveOf(EntryRange rest) => new(_source, _filter, _entries, rest);
+
+    // Stored blocks depend on the order of these reads, because it decides whether the budget or an unreadable row ends a request.
+    private (List<KeyValuePair<TKey, TRow>> Rows, byte[]? Last) ReadPage(EntryRange rest, int size)
+    {
+        // One more entry tells whether there is a next page.
+        var entries = FittingPage(_source.Scan(rest).Take(size + 1), withNext: true).ToList();
+        var rows = FittingPage(entries.Take(size).Select(_source.Find), withNext: false).Select(_source.Parse).ToList();
+        return (rows, entries.Count > rows.Count ? entries[rows.Count - 1].Key : null);
+    }
 
     /// <summary>The first entry, and those that fit into a page with it.</summary>
     private IEnumerable<KeyValuePair<byte[], byte[]>> FittingPage(IEnumerable<KeyValuePair<byte[], byte[]>> entries, bool withNext)

@@ -29,13 +29,13 @@ internal sealed class NewIndexes(Declarations declarations, MachineState state)
                 // Another replica's program may skip a write that changes nothing.
                 if (before.AsSpan().SequenceEqual(after))
                     continue;
-                Update(table, key, before, after);
-                growth += Math.Max(0, RowWalk.WeightOf(key, after) - RowWalk.WeightOf(key, before));
+                var ofEntries = Update(table, key, before, after);
+                growth += Math.Max(0, ofEntries + RowWalk.WeightOf(key, after) - RowWalk.WeightOf(key, before));
             }
         }
 
         if (growth > 0)
-            new RowWalk(state.Store, state.Tables).Extend(growth);
+            new RowWalk(state).Extend(growth);
     }
 
     private bool IsNew(StoredIndex index) => index.Declaration.Since == _version;
@@ -49,15 +49,21 @@ internal sealed class NewIndexes(Declarations declarations, MachineState state)
         return keys;
     }
 
-    private void Update(ITable table, byte[] key, byte[]? before, byte[]? after)
+    /// <summary>Returns the sum of <see cref="IndexUpdate.Growth"/>.</summary>
+    private long Update(ITable table, byte[] key, byte[]? before, byte[]? after)
     {
         var (old, row) = (table.ReadableRowIn(_version, before), table.ReadableRowIn(_version, after));
         Note(UnmigratedRows.Read, UnmigratedRows.IsUnreadable(after, row));
+        var growth = 0L;
         foreach (var index in table.Indexes.Where(IsNew))
         {
-            index.PlanUnchecked(key.AsSpan(table.Prefix.Length), old, row, out var isLeftOut).WriteTo(state.Tables);
+            var update = index.PlanUnchecked(state, key.AsSpan(table.Prefix.Length), old, row, out var isLeftOut);
+            update.WriteTo(state);
+            growth += update.Growth;
             Note(UnmigratedRows.StepOf(index), isLeftOut);
         }
+
+        return growth;
 
         void Note(string step, bool hasFailed)
         {

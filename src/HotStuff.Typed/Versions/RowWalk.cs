@@ -14,16 +14,19 @@ internal sealed class RowWalk
     // Visiting a row takes about as long as parsing this many more bytes.
     private const int RowBytes = 512;
 
-    private readonly CommandStore _state;
+    // The same for writing an entry of an index.
+    private const int EntryBytes = 64;
+
+    private readonly MachineState _state;
     private long _height;
     private long _budget;
     private int _pass;
     private byte[] _next;
 
-    public RowWalk(EntryStore store, CommandStore state)
+    public RowWalk(MachineState state)
     {
         _state = state;
-        if (!store.Entries.TryGet(Key, out var stored))
+        if (!state.Store.Entries.TryGet(Key, out var stored))
         {
             (_height, _next) = (-1, []);
             return;
@@ -37,6 +40,9 @@ internal sealed class RowWalk
     private static ReadOnlySpan<byte> Key => [0, (byte)OwnEntry.Walk];
 
     public static long WeightOf(byte[] key, byte[]? row) => row is null ? 0 : RowBytes + key.Length + row.Length;
+
+    /// <summary>An index with several keys can write far more than the row's size, so its entries count too.</summary>
+    public static long WeightOfEntry(byte[] entry) => EntryBytes + entry.Length;
 
     /// <summary>False if the block has had its step. With null for the bytes, the step has no limit.</summary>
     public bool TryStartStep(Height height, int? bytes)
@@ -60,7 +66,7 @@ internal sealed class RowWalk
         for (; _pass < passes.Count; (_pass, _next) = (_pass + 1, []))
         {
             var table = passes[_pass].Table;
-            foreach (var (key, row) in _state.Scan([.. table.Prefix, .. _next], table.CountKey))
+            foreach (var (key, row) in _state.Tables.Scan([.. table.Prefix, .. _next], table.CountKey))
             {
                 if (_budget <= 0)
                 {
@@ -69,14 +75,15 @@ internal sealed class RowWalk
                     return false;
                 }
 
-                _budget -= WeightOf(key, row);
+                var indexed = _state.IndexedWeight;
                 passes[_pass].Visit(key, row);
+                _budget -= WeightOf(key, row) + (_state.IndexedWeight - indexed);
             }
         }
 
         _pass = 0;
-        if (_state.Contains(Key))
-            _state.Delete(Key);
+        if (_state.Tables.Contains(Key))
+            _state.Tables.Delete(Key);
         return true;
     }
 
@@ -88,6 +95,6 @@ internal sealed class RowWalk
         writer.Int64(_budget);
         writer.Int32(_pass);
         writer.Bytes(_next);
-        _state.Put(Key, bytes);
+        _state.Tables.Put(Key, bytes);
     }
 }

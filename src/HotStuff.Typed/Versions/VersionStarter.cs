@@ -17,7 +17,7 @@ internal sealed class VersionStarter(
         if (HasBegun)
             return 0;
         state.Store.Ledger?.ChargeNobody();
-        var walk = new RowWalk(state.Store, state.Tables);
+        var walk = new RowWalk(state);
         var written = 0L;
         var mayContinue = walk.TryStartStep(state.Context.Height, state.Format.StartsVersionInSteps ? rules.StepBytes : null);
         while (mayContinue && !HasBegun)

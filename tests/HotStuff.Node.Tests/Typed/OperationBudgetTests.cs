@@ -8,6 +8,7 @@ public sealed class OperationBudgetTests
     private const string Exceeded = "needs more than 20 table operations";
 
     private static readonly TableIndex<int, string> ByLength = new("length", row => row.Length);
+    private static readonly TableIndex<int, int> Covered = TableIndex.Many("covered", (int length) => Enumerable.Range(0, length));
 
     // These counts decide the results of stored blocks, so none may ever change. Row 3 has 2 KiB.
     private static readonly Dictionary<string, (int Operations, Func<Tree, object> Call)> Prices = new()
@@ -28,6 +29,12 @@ public sealed class OperationBudgetTests
         ["index"] = (9, tree => tree.Rows.By(ByLength).Descending().Count()),
         ["page"] = (3, tree => tree.Rows.ByKey().ToPage(1, cursor: null)),
         ["page of an index"] = (4, tree => tree.Rows.By(ByLength).ToPage(1, cursor: null)),
+        ["page of a table's range"] = (3, tree => tree.Rows.From(1).ToPage(1, cursor: null)),
+        ["filter"] = (6, tree => tree.Rows.ByKey().Filter((key, _) => key == 1).Count()),
+        ["set a row with 32 keys"] = (36, tree => tree.Spans[2] = 32),
+        ["add a key to 32 others"] = (7, tree => tree.Spans[1] = 33),
+        ["remove a row with 32 keys"] = (36, tree => tree.Spans.Remove(1)),
+        ["a row under 32 keys"] = (34, tree => tree.Spans.By(Covered).Count()),
         ["set and cancel a timer"] = (2, tree => tree.SetAndCancelTimer()),
     };
 
@@ -140,6 +147,8 @@ public sealed class OperationBudgetTests
     {
         public Table<int, string> Rows { get; } = new("rows", ByLength);
 
+        public Table<int, int> Spans { get; } = new("spans", Covered);
+
         public override int LatestVersion => 2;
 
         public override long MaxTableOperationsIn(int version) => version * budget;
@@ -170,6 +179,7 @@ public sealed class OperationBudgetTests
         {
             Read(100);
             (Rows[1], Rows[2], Rows[3]) = ("a", "bb", new string('c', 2048));
+            Spans[1] = 32;
         }
 
         protected override string? WhyDenied(ClientGrant grant, object request) => work(this) as string;

@@ -41,9 +41,12 @@ public sealed class TableModelTests
         private static readonly TableIndex<TKey, Row> Link = new("link", row => row.Link);
         private static readonly TableIndex<int?, Row> Number = new("n", row => row.Number, unique: true);
         private static readonly TableIndex<(string?, bool, TKey), Row> Name = new("name", row => (row.Name, row.Number is null, row.Link));
+        private static readonly TableIndex<TKey, Row> Links = TableIndex.Many<TKey, Row>("links", row => [row.Link, row.Other, row.Link]);
+        private static readonly TableIndex<int?, Row> Codes = TableIndex.Many("codes", (Row row) => row.Codes, unique: true);
+        private static readonly TableIndex<(string?, TKey), Row> Words = TableIndex.Many("words", (Row row) => row.Words);
 
         private readonly Random _random = new(seed);
-        private readonly Table<TKey, Row> _table = new("rows", Link, Number, Name);
+        private readonly Table<TKey, Row> _table = new("rows", Link, Number, Name, Links, Codes, Words);
         private Dictionary<TKey, Row> _model = [];
         private bool _isQuery;
 
@@ -85,20 +88,29 @@ public sealed class TableModelTests
             for (var writes = _random.Next(4); writes > 0; writes--)
                 Write(Any<TKey>());
             CompareTable();
-            Compare(_table.ByKey(), row => row.Key);
-            Compare(_table.By(Link), row => row.Value.Link);
-            Compare(_table.By(Number), row => row.Value.Number);
-            Compare(_table.By(Name), row => row.Value.Name is null ? null : (row.Value.Name, row.Value.Number is null, row.Value.Link));
+            Compare(_table.ByKey(), (key, _) => [key]);
+            Compare(_table.By(Link), (_, row) => [row.Link]);
+            Compare(_table.By(Number), (_, row) => [row.Number]);
+            Compare(_table.By(Name), (_, row) => row.Name is null ? [] : [(row.Name, row.Number is null, row.Link)]);
+            Compare(_table.By(Links), (_, row) => [row.Link, row.Other], hasMany: true);
+            Compare(_table.By(Codes), (_, row) => [.. row.Codes ?? []], hasMany: true);
+            Compare(_table.By(Words), (_, row) => [.. row.Words.Where(word => word.Item1 is not null)], hasMany: true);
         }
 
         private void Write(TKey key)
         {
             if (_isQuery)
                 return;
-            var row = new Row(Any(_model.Keys), OneIn(2) ? null : Any<int>(), OneIn(4) ? null : Any<string>());
+            var (name, code) = (OneIn(4) ? null : Any<string>(), OneIn(4) ? (int?)null : _random.Next(200));
+            var row = new Row(Any(_model.Keys), OneIn(2) ? null : Any<int>(), name, Any(_model.Keys), code, _random.Next(5));
+            if (_model.TryGetValue(key, out var old) && OneIn(2))
+                row = old with { Other = row.Other, CodeCount = row.CodeCount };
+            var others = _model.Where(other => !other.Key.Equals(key)).Select(other => other.Value).ToList();
+            var isDuplicate = (row.Number is not null && others.Exists(other => other.Number == row.Number))
+                || others.SelectMany(other => other.Codes ?? []).Intersect(row.Codes ?? []).Any(shared => shared is not null);
             if (OneIn(3))
                 Assert.Equal(_model.Remove(key), _table.Remove(key));
-            else if (row.Number is not null && _model.Any(other => !other.Key.Equals(key) && other.Value.Number == row.Number))
+            else if (isDuplicate)
                 Assert.Throws<DuplicateKeyException>(() => _table[key] = row);
             else
                 _model[key] = _table[key] = row;
@@ -123,58 +135,76 @@ public sealed class TableModelTests
         }
 
         /// <summary>Chains random operations, and reads the range at once, in a loop that writes, and in pages with writes between them.</summary>
-        private void Compare<TOrder>(TableRange<TOrder, TKey, Row> range, Func<KeyValuePair<TKey, Row>, object?> orderOf)
+        private void Compare<TOrder>(TableRange<TOrder, TKey, Row> range, Func<TKey, Row, object?[]> keysOf, bool hasMany = false)
         {
-            var (filters, sign) = (new List<Predicate<object>>(), 1);
+            var (bounds, filters, sign) = (new List<Predicate<object>>(), new List<Func<TKey, Row, bool>>(), 1);
             for (var steps = _random.Next(5); steps > 0; steps--)
             {
                 if (OneIn(3))
                     (range, sign) = (range.Descending(), -1);
+                else if (OneIn(4))
+                    filters.Add(Filter(ref range));
                 else
-                    filters.Add(Narrow(ref range, [.. (OneIn(4) ? [.. _model] : After(null)).Select(orderOf).OfType<TOrder>()]));
+                    bounds.Add(Narrow(ref range, [.. (OneIn(4) ? All() : After(null)).Select(entry => (TOrder)entry.Order)]));
             }
 
-            Same(After(null), range);
+            Same(Listed(null).Select(entry => entry.Row), range);
 
-            KeyValuePair<TKey, Row>? last = null;
+            Entry? last = null;
+            var met = new HashSet<TKey>();
             using var loop = range.GetEnumerator();
             for (var i = 0; i < MaxLoops && (i == 0 || last is not null); i++)
             {
-                var expected = After(last).Take(1);
-                last = loop.MoveNext() ? loop.Current : null;
-                Same(expected, last is { } row ? [row] : []);
+                last = After(last).Find(entry => (!hasMany || met.Add(entry.Row.Key)) && IsAccepted(entry));
+                Same<KeyValuePair<TKey, Row>>(last is null ? [] : [last.Row], loop.MoveNext() ? [loop.Current] : []);
                 Disturb();
             }
 
             (last, var cursor) = (null, "");
             for (var i = 0; i < MaxLoops && cursor is not null; i++)
             {
-                var (size, rest) = (_random.Next(1, 8), After(last));
-                var page = range.ToPage(size, cursor, KeyValuePair.Create);
-                Same(rest.Take(size), page.Items);
-                Same(rest.Take(size).Select(row => row.Value), range.ToPage(size, cursor).Items);
-                Assert.Equal(rest.Count > size, page.Next is not null);
-                (last, cursor) = (page.Items.IsEmpty ? null : page.Items[^1], page.Next);
+                var size = _random.Next(1, 8);
+                var (expected, page) = (Listed(last).Take(size).ToList(), range.ToPage(size, cursor, KeyValuePair.Create));
+                Same(expected.Select(entry => entry.Row), page.Items);
+                Same(expected.Select(entry => entry.Row.Value), range.ToPage(size, cursor).Items);
+                (last, cursor) = (expected.LastOrDefault(), page.Next);
+                Assert.Equal(expected.Count == size && After(last).Count > 0, page.Next is not null);
                 Disturb();
             }
 
-            int CompareRows(KeyValuePair<TKey, Row> a, KeyValuePair<TKey, Row> b) => sign * KeyOrder.Compare((orderOf(a), a.Key), (orderOf(b), b.Key));
+            int CompareEntries(Entry a, Entry b) => sign * KeyOrder.Compare((a.Order, a.Row.Key), (b.Order, b.Row.Key));
 
-            List<KeyValuePair<TKey, Row>> After(KeyValuePair<TKey, Row>? position) =>
+            bool IsAccepted(Entry entry) => filters.TrueForAll(filter => filter(entry.Row.Key, entry.Row.Value));
+
+            IEnumerable<Entry> All() =>
+                _model.SelectMany(row => keysOf(row.Key, row.Value).OfType<object>().Distinct(), (row, key) => new Entry(key, row));
+
+            List<Entry> After(Entry? position) =>
             [
-                .. _model.Where(row => orderOf(row) is { } key && filters.TrueForAll(filter => filter(key)))
-                    .Where(row => position is null || CompareRows(row, position.Value) > 0)
-                    .Order(Comparer<KeyValuePair<TKey, Row>>.Create(CompareRows)),
+                .. All().Where(entry => bounds.TrueForAll(bound => bound(entry.Order)))
+                    .Where(entry => position is null || CompareEntries(entry, position) > 0)
+                    .Order(Comparer<Entry>.Create(CompareEntries)),
             ];
+
+            IEnumerable<Entry> Listed(Entry? position) => After(null).DistinctBy(entry => entry.Row.Key).Where(IsAccepted)
+                .Where(entry => position is null || CompareEntries(entry, position) > 0);
 
             // All scans of a request share one cursor, which another scan moves.
             void Disturb()
             {
                 if (OneIn(4))
-                    Write(last is { } row && OneIn(2) ? row.Key : Any(_model.Keys));
+                    Write(last is not null && OneIn(2) ? last.Row.Key : Any(_model.Keys));
                 if (OneIn(6))
                     Assert.Equal(_model.Count > 0, _table.ByKey().Descending().Any());
             }
+        }
+
+        private Func<TKey, Row, bool> Filter<TOrder>(ref TableRange<TOrder, TKey, Row> range)
+        {
+            var (count, other) = (_random.Next(5), Any(_model.Keys));
+            bool Condition(TKey key, Row row) => row.CodeCount != count && !key.Equals(other);
+            range = range.Filter(Condition);
+            return Condition;
         }
 
         /// <summary>Returns the model's filter. Every Within starts at the key's first part, as it has in stored blocks.</summary>
@@ -200,7 +230,15 @@ public sealed class TableModelTests
 
         private static void Same<T>(IEnumerable<T> expected, IEnumerable<T> actual) => Assert.Equal(expected.ToList(), actual.ToList(), EqualityComparer<T>.Default);
 
-        private sealed record Row(TKey Link, int? Number, string? Name);
+        private sealed record Entry(object Order, KeyValuePair<TKey, Row> Row);
+
+        /// <summary>The lists are computed, so that equal rows compare as equal.</summary>
+        private sealed record Row(TKey Link, int? Number, string? Name, TKey Other, int? Code, int CodeCount)
+        {
+            internal IEnumerable<int?>? Codes => CodeCount == 4 ? null : Enumerable.Range(0, CodeCount).Select(i => Code - (i * 37));
+
+            internal IEnumerable<(string?, TKey)> Words => [(Name, Link), (Name, Other), (Number is null ? null : "", Link)];
+        }
 
         /// <summary>The function returns whether to refuse the request. The neighbors' rows must appear in no range.</summary>
         private sealed class Machine(Table<TKey, Row> table, Func<bool> work) : TypedStateMachine
