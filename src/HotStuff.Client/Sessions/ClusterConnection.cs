@@ -267,15 +267,20 @@ internal sealed class ClusterConnection : IAsyncDisposable
         Commands.RefreshGrant();
     }
 
-    /// <summary>Enters a later epoch as soon as it is verified, because the keys of the earlier one may be retired.</summary>
+    /// <summary>
+    /// Enters a later epoch as soon as it is verified, because the keys of the earlier one may be retired. A salvage may have been
+    /// cancelled, so it also needs f+1 validators in it.
+    /// </summary>
     private void TryEnterLaterEpoch()
     {
         _epochTracker.Ask();
         if (_epochTracker.Conflict is { } conflict)
             _enough.TrySetException(new HotStuffClientException(ClientFailure.WrongChain, $"{conflict}; {Genesis.AskForRecentFile}"));
+        var latest = Links.Latest;
+        var hasBegun = latest.Configuration.Salvage is null || WitnessedEpochs.WitnessesOf(latest, Epochs) >= latest.Committee.OneHonest;
         if (!_epochTracker.IsUpToDate || !_quorum.Task.IsCompleted)
             _timer.TickSoon();
-        if (Links.Latest is var latest && latest != Links.Current && Commands.Enter(latest) is { } left)
+        if (latest != Links.Current && hasBegun && Commands.Enter(latest) is { } left)
         {
             HandleSalvages(left, latest.Configuration);
             Subscriptions.EndAll();

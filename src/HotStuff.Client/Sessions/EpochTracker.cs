@@ -69,7 +69,7 @@ internal sealed class EpochTracker(WitnessedEpochs witnessed, LinkPool links, Ti
     {
         lock (_lock)
         {
-            if (witnessed.TakeDenials(links.Latest, _chain) is { } kept)
+            if ((DeniedBy(links.Latest) ?? DeniedBy(links.BeforeSalvage)) is { } kept)
                 ReturnTo(kept);
             Choose();
             witnessed.Observe(links.Latest, _chain);
@@ -116,12 +116,15 @@ internal sealed class EpochTracker(WitnessedEpochs witnessed, LinkPool links, Ti
 
     private bool OwesProof(ReplicaLink link) => link.ClaimedEpoch > ProvenBy(link).Latest.Epoch && link.Claim.ForkWith(_chain) is null;
 
+    private EpochChain? DeniedBy(EpochLinks? validators) => validators is null ? null : witnessed.TakeDenials(validators, _chain);
+
     // A connected client keeps its validators until it has verified their history, because the earlier ones may have retired.
     private void ReturnTo(EpochChain kept)
     {
-        if (!_isConnected || links.Latest.Choice(_isConnected).IsWitnessed(kept))
+        _hasLostEpochs |= _isConnected && links.Current.Epoch > kept.Latest.Epoch;
+        if (!_isConnected || links.BeforeSalvage is not null || links.Latest.Choice(_isConnected).IsWitnessed(kept))
             links.Follow(kept);
-        (_chain, _hasLostEpochs, _compares, _highest) = (kept, _isConnected, !_isConnected, kept.Latest.Epoch);
+        (_chain, _compares, _highest) = (kept, !_isConnected, kept.Latest.Epoch);
     }
 
     private void Choose()

@@ -21,6 +21,7 @@ internal sealed class LinkPool : IAsyncDisposable
     private readonly EpochLinks? _guides;
     private volatile EpochLinks _current;
     private volatile EpochLinks _latest;
+    private volatile EpochLinks? _beforeSalvage;
     private ImmutableArray<ReplicaLink> _kept = [];
     private long _malformed;
     private bool _isStarted;
@@ -55,6 +56,9 @@ internal sealed class LinkPool : IAsyncDisposable
 
     /// <summary>Links of the latest verified epoch. The client enters it next.</summary>
     public EpochLinks Latest => _latest;
+
+    /// <summary>Links of the epoch before the latest, if that is a salvage which the client has not entered. It may be cancelled.</summary>
+    public EpochLinks? BeforeSalvage => _beforeSalvage;
 
     /// <summary>Links of the epoch file, until that epoch begins.</summary>
     public EpochLinks? Next => _guides is { } guides && guides.Epoch > _latest.Epoch ? guides : null;
@@ -98,7 +102,9 @@ internal sealed class LinkPool : IAsyncDisposable
     {
         lock (_lock)
         {
-            _latest = LinksTo(chain.Latest, chain.End?.Statement.Height ?? Height.Genesis);
+            var end = chain.End?.Statement;
+            _latest = end == _current.Opening ? _current : LinksTo(chain.Latest, end);
+            _beforeSalvage = _latest == _current || chain.Latest.Salvage is null ? null : LinksTo(chain.Find(end!.Value.Epoch)!);
             KeepNeeded();
         }
     }
@@ -115,7 +121,7 @@ internal sealed class LinkPool : IAsyncDisposable
         {
             var last = _current.Committee.ValidatorAt(_last % _current.Committee.Size);
             _last = Math.Max(0, next.Committee.PositionOf(last));
-            _current = next;
+            (_current, _beforeSalvage) = (next, null);
             _suggestedBy.Clear();
             KeepNeeded();
         }
@@ -207,9 +213,9 @@ internal sealed class LinkPool : IAsyncDisposable
     private int[] Shuffled(int count) => [.. Enumerable.Range(0, count).OrderBy(_ => _options.Runtime.RandomBelow(int.MaxValue))];
 
     /// <summary>Reuses a link to the same key if it is up, whatever the epoch lists, or if its address is unchanged.</summary>
-    private EpochLinks LinksTo(EpochConfiguration configuration, Height start = default)
+    private EpochLinks LinksTo(EpochConfiguration configuration, EndStatement? opening = null)
     {
-        return new EpochLinks(configuration, [.. configuration.Validators.Select(LinkTo)], start);
+        return new EpochLinks(configuration, [.. configuration.Validators.Select(LinkTo)], opening);
 
         ReplicaLink LinkTo(Validator described)
         {
@@ -221,11 +227,8 @@ internal sealed class LinkPool : IAsyncDisposable
 
     private void KeepNeeded()
     {
-        var needed = _current.All.Union(_latest.All);
-        if (Next is { } next)
-            needed = needed.Union(next.All);
         var before = _kept;
-        _kept = [.. needed];
+        _kept = [.. new[] { _current, _latest, _beforeSalvage, Next }.SelectMany(epoch => epoch?.All ?? []).Distinct()];
         if (!_isStarted)
             return;
 
@@ -248,7 +251,7 @@ internal sealed class LinkPool : IAsyncDisposable
 }
 
 /// <summary>Immutable list of links to one epoch's validators, in committee order.</summary>
-internal sealed class EpochLinks(EpochConfiguration configuration, ImmutableArray<ReplicaLink> all, Height start)
+internal sealed class EpochLinks(EpochConfiguration configuration, ImmutableArray<ReplicaLink> all, EndStatement? opening)
 {
     public EpochConfiguration Configuration => configuration;
 
@@ -259,8 +262,11 @@ internal sealed class EpochLinks(EpochConfiguration configuration, ImmutableArra
 
     public ImmutableArray<ReplicaLink> All => all;
 
+    /// <summary>The end of the previous epoch, which tells epochs of the same number apart.</summary>
+    public EndStatement? Opening => opening;
+
     /// <summary>Certified height of the previous epoch's closing block. After a salvage it may be below heights seen before.</summary>
-    public Height Start => start;
+    public Height Start => opening?.Height ?? Height.Genesis;
 
     /// <summary>What these validators say about their histories now.</summary>
     public ClientChoice Choice(bool isConnected) => new(Committee, [.. all.Select(link => link.Claim)], isConnected);

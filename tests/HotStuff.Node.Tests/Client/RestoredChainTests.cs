@@ -56,6 +56,33 @@ public sealed class RestoredChainTests : IAsyncLifetime
         Assert.Equal(Command, (await client.SubmitAsync(Command).Soon()).Result.ToArray());
     }
 
+    [Fact]
+    public async Task One_validator_that_shows_a_cancelled_restore_with_other_keys_while_the_rest_are_down_changes_nothing_for_a_client()
+    {
+        var first = EpochChain.Of(_cluster.Genesis);
+        var rotated = first.Latest.Validators.Select(one =>
+        {
+            using var keys = ReplicaKeys.Create(first.Latest, one.Replica).CreateSigner();
+            return one.Replica.Index == 3 ? one : new Validator(one.Replica, keys.IdentityKey, keys.ShareKey, one.Address);
+        });
+        var draft = NextEpoch.Draft(first.Latest, rotated, salvage: _restored.Latest.Salvage);
+        var changes = 0;
+        await using var client = await _cluster.ConnectToAllAsync(options => options with { HistoryChanged = _ => changes++ });
+        var (history, ports) = (client.Capabilities.History(), _cluster.Replicas.ConvertAll(replica => replica.Listener.LocalEndPoint.Port));
+        foreach (var replica in _cluster.Replicas[..3])
+            await replica.DisposeAsync();
+
+        _cluster[3].Enter(FakeCluster.Prove(first, draft, new Height(1), _cluster.SignerOf));
+        await Eventually.Holds(() => client.Capabilities.Epoch() == new Epoch(1));
+        Assert.Equal(history, client.Capabilities.History());
+        foreach (var i in Enumerable.Range(0, 3))
+            await _cluster[i].StartAsync(_cluster.ListenerOptions(i) with { Port = ports[i] });
+
+        Assert.Equal(Command, (await client.SubmitAsync(Command).Soon()).Result.ToArray());
+        await Eventually.Holds(() => client.Capabilities.Epoch() == Epoch.Genesis);
+        Assert.Equal(0, changes);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
