@@ -81,12 +81,10 @@ internal sealed class RestoreCommand : FileCommand
         var history = arguments.GetValue(_ignoreChecksums) ? plan.History.WithoutChecksums() : plan.History;
         if (saved is not null)
         {
-            Backup.Write(history, saved.Stream, files.Progress);
+            Backup.Write(history, saved.Stream, files.Progress, !plan.Carried.IsEmpty || plan.Copies.Any(copy => copy.LacksKeyChanges));
             saved.Complete();
             await files.DeliverAsync();
             files.Report($"{save}: {BackupText.Describe(plan.History)}");
-            if (!plan.Carried.IsEmpty)
-                files.Report("warning: this backup lacks the later changes of keys, so draft the salvage from the copies themselves");
         }
 
         if (target is null)
@@ -100,7 +98,6 @@ internal sealed class RestoreCommand : FileCommand
         if (isLost)
             RememberedEpochs.KeepOnly(remembering.Genesis, plan.History.Epochs);
         files.Report($"{data}: {BackupText.Describe(plan.History)}");
-        // The sources of this command may be one combined backup, which lacks the changes of keys that a salvage must repeat.
         files.Report(isLost
             ? $"The id of this restore is {id}\nSend it to the member who drafts the salvage from the original copies of all members "
                 + "(docs/operate/restore.md, step 3)."

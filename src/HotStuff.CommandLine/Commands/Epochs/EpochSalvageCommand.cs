@@ -34,8 +34,15 @@ internal sealed class EpochSalvageCommand : FileCommand
         if (_restored.Read(arguments) is not [var first, ..] restores)
             throw ProblemException.Usage("--restored is missing: the members first restore, as in docs/operate/restore.md");
         using var copies = new OpenCopies(options, files, cancellationToken) { Own = OwnKnowledge.RememberedWith(options.Genesis) };
-        var plan = await _copies.PlanAsync(
-            arguments, arguments.GetValue(_backup) ?? [], new() { ToHeight = first.Height }, copies, _current.LocalCluster(arguments));
+        var choices = new RestoreOptions { ToHeight = first.Height, KeepsOldKeys = _keys.KeepsOldKeys(arguments) };
+        var plan = await _copies.PlanAsync(arguments, arguments.GetValue(_backup) ?? [], choices, copies, _current.LocalCluster(arguments));
+        if (!choices.KeepsOldKeys && plan.Copies.FirstOrDefault(copy => copy.LacksKeyChanges) is { } combined)
+        {
+            throw new ProblemException(
+                $"{combined.Name} was combined from copies that have later revocations or new keys, which a salvage from it would undo: "
+                + "name those copies instead, or give --keep-old-keys if you mean to undo them");
+        }
+
         if ((RestoreChecks.WhyNotWith(options.Genesis, plan.History) ?? RestoreChecks.WhyNotFor(restores, plan.History)) is { } whyNot)
             throw new ProblemException(whyNot);
         var report = new RestoreReport(plan);

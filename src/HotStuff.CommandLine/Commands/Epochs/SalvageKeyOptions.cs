@@ -15,7 +15,12 @@ internal sealed class SalvageKeyOptions
     private readonly Option<string[]> _revoke = NewOption.RepeatableText(
         "--revoke", "Revokes a client's public key for all authorities, or the key of a grant file for its own; can be repeated", "KEY");
 
-    public Option[] All => [_revoke, .. _owners.Changes, _owners.VouchFor, _remove, _rotate, _hsm.Option, _hsm.Adopted];
+    private readonly Option<bool> _keepOld = NewOption.Flag(
+        "--keep-old-keys", "Does not repeat the revocations and new keys of the blocks that are given up, as when a thief made them");
+
+    public Option[] All => [_revoke, .. _owners.Changes, _owners.VouchFor, _remove, _rotate, _keepOld, _hsm.Option, _hsm.Adopted];
+
+    public bool KeepsOldKeys(ParseResult arguments) => arguments.GetValue(_keepOld);
 
     public DraftedValidators MembersAfter(ParseResult arguments, EpochConfiguration current) =>
         new ValidatorChanges { Removed = arguments.GetValue(_remove), Rotated = arguments.GetValue(_rotate), Token = _hsm.Read(arguments) }

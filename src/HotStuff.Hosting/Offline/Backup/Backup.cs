@@ -15,6 +15,9 @@ internal sealed class Backup : ProvenHistory
     /// <summary>The version of a backup that has checksums of blocks.</summary>
     public const int ChecksumsVersion = 2;
 
+    /// <summary>The version of a backup that <see cref="LacksKeyChanges"/>.</summary>
+    public const int KeyChangesVersion = 3;
+
     private readonly BackupReader _reader;
 
     public Backup(Stream stream, string name, Genesis genesis, WorkProgress? progress = null)
@@ -28,6 +31,9 @@ internal sealed class Backup : ProvenHistory
         : base(reader.Epochs, reader.Snapshot, reader.Certificate, reader.Runs) => (_reader, Checksums) = (reader, reader);
 
     public long Length => _reader.Length;
+
+    /// <summary>Whether it was combined from copies that have later changes of keys, which a salvage must repeat.</summary>
+    public bool LacksKeyChanges => _reader.LacksKeyChanges;
 
     /// <summary>Whether a block ends the latest epoch. Replicas may then have signed in an epoch that the backup does not know.</summary>
     public static bool IsClosing(Block block, EpochChain epochs) => block.Epoch == epochs.Latest.Epoch && EpochChange.In(block) is not null;
@@ -60,7 +66,7 @@ internal sealed class Backup : ProvenHistory
         file.Append(RecordKind.Checksums, [.. number, .. page.Encoded]);
     }
 
-    public static void Write(ProvenHistory history, Stream destination, WorkProgress progress)
+    public static void Write(ProvenHistory history, Stream destination, WorkProgress progress, bool lacksKeyChanges = false)
     {
         var file = new RecordFile(destination, "the backup", FileType);
         Begin(file, history.Epochs, history.Checkpoint, history.Snapshot?.Manifest, history.Certificate);
@@ -69,6 +75,12 @@ internal sealed class Backup : ProvenHistory
             Copy(RecordKind.Block, block.Encoded.Span);
         foreach (var page in history.ReadChecksums())
             Append(file, page);
+        if (lacksKeyChanges)
+        {
+            file.RaiseVersion(KeyChangesVersion);
+            file.Append(RecordKind.LacksKeyChanges, []);
+        }
+
         foreach (var record in history.ReadState())
             Copy(record.Kind, record.Content.Span);
         file.Append(RecordKind.End, []);

@@ -40,6 +40,9 @@ internal sealed class ChainCopy(string name) : IDisposable
     /// <summary>The last block of an archive; null for other copies.</summary>
     public Height? Archived { get; set; }
 
+    /// <inheritdoc cref="Backup.LacksKeyChanges"/>
+    public bool LacksKeyChanges { get; private set; }
+
     /// <summary>Whether the copy is so broken that readers must stop.</summary>
     public bool IsHopeless => _breaks > MaxBreaks || _handoverBytes > MaxHandoverBytes;
 
@@ -98,7 +101,7 @@ internal sealed class ChainCopy(string name) : IDisposable
         if (backup.Snapshot is { } snapshot)
             Try(() => Add(snapshot));
         Runs.AddRange(backup.Runs);
-        Checksums = backup.Checksums;
+        (Checksums, LacksKeyChanges) = (backup.Checksums, backup.LacksKeyChanges);
         Certificates.Add((backup.Last.Height, backup.Certificate));
     }
 

@@ -14,6 +14,9 @@ internal sealed record RestoreOptions
     /// <summary>The copy whose state may be used if only retired keys certify it.</summary>
     public ChainCopy? Trusted { get; init; }
 
+    /// <summary>Whether the salvage leaves out the changes of keys that are given up.</summary>
+    public bool KeepsOldKeys { get; init; }
+
     public OwnKnowledge Own { get; init; } = new();
 
     public bool Keeps(Block block) => !(block.Height > ToHeight) && !(block.Time > ToTime);

@@ -33,8 +33,8 @@ internal sealed class RestorePlan
         foreach (var page in History.ReadChecksums())
             progress.Count("compared the checksums", "blocks", page.Number * ChecksumPage.Slots, History.Last.Height.Number);
         Contradiction = checksums.Contradiction;
-        var reached = options.Own.Extend(Epochs);
-        var revoked = new DroppedRevocations(this, blocks, genesis, progress).Find(reached);
+        var reached = options.KeepsOldKeys ? History.Epochs : options.Own.Extend(Epochs);
+        var revoked = options.KeepsOldKeys ? [] : new DroppedRevocations(this, blocks, genesis, progress).Find(reached);
         var remembered = options.Own.Extend(History.Epochs).Latest;
         Carried = new CarriedKeys(History.Epochs.Latest, reached.Latest, revoked) { Remembered = remembered };
         Losses = [.. options.Own.Losses(genesis, History.Epochs, History.Certificate, progress)];

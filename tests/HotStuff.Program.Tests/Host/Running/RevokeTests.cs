@@ -1,3 +1,4 @@
+using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.Host.Tests.Running;
@@ -6,7 +7,7 @@ namespace HotStuff.Host.Tests.Running;
 public sealed class RevokeTests
 {
     [Fact]
-    public async Task An_administrator_revokes_its_own_clients_and_is_told_that_it_cannot_revoke_others()
+    public async Task An_administrator_revokes_only_its_own_clients_and_a_restore_revives_them_only_on_request()
     {
         using var keys = new TemporaryDirectory();
         using var alpha = ClientKey.Create(keys.File("alpha.key"));
@@ -22,11 +23,35 @@ public sealed class RevokeTests
             Assert.EndsWith($"from the authority {beta}", (await RunAsAsync("beta", "revoke", $"{alpha}")).Succeeded().Trim(), StringComparison.Ordinal);
             (await RunAsAsync("alpha", "revoke", keys.File("alpha.grant"))).Succeeded();
             Assert.Contains("were revoked", (await RunAsAsync("alpha", "kv", "get", "a")).Error, StringComparison.Ordinal);
+
+            await UndoTheRevocationAsync();
         }
         finally
         {
             await cluster.DisposeAsync();
         }
+
+        async Task UndoTheRevocationAsync()
+        {
+            var (data, saved, again) = (cluster.File("data/replica-0"), cluster.File("saved.backup"), cluster.File("again.backup"));
+            (await cluster.RunAsync("down")).Succeeded();
+            (await cluster.RunAsync("restore", data, "--to-height", "1", "--save", saved)).Succeeded();
+            (await cluster.RunAsync("restore", saved, "--save", again, "--data", cluster.File("restored"), "--lost-chain")).Succeeded();
+
+            foreach (var combined in (string[])[saved, again])
+                Assert.Contains("name those copies instead", (await DraftAsync("none", combined)).FailedWith(1), StringComparison.Ordinal);
+            (await DraftAsync("repeats", data)).Succeeded();
+            (await DraftAsync("undoes", data, "--keep-old-keys")).Succeeded();
+            (await DraftAsync("only-copy", saved, "--keep-old-keys")).Succeeded();
+
+            Assert.Contains(new Revocation($"{alpha}", $"{alpha}"), RevokedBy("repeats"));
+            Assert.Empty(RevokedBy("undoes"));
+        }
+
+        Task<ProcessResult> DraftAsync(string name, string copy, params string[] options) => cluster.RunAsync(
+            ["epoch", "salvage", "--backup", copy, "--restored", LostChain.IdOf(cluster.File("restored")), "--out", cluster.File(name), .. options]);
+
+        IEnumerable<Revocation> RevokedBy(string draft) => NextEpoch.Load(cluster.File(draft)).Configuration.Limits.Revoked.All;
 
         async Task GrantAsync(string name, ClientKey key) => (await cluster.RunAsync(
             "grant", $"{key}", "--authority", keys.File($"{name}.key"), "--name", "admin", "--rights", "read,administer",
