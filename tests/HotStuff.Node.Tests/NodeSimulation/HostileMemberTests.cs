@@ -53,6 +53,11 @@ public sealed class HostileMemberTests
             .HoldsWith("takeovers rejected", "takeovers not signed");
 
     [Fact]
+    public void A_quorum_that_approves_a_salvage_blindly_gives_no_identity_away() =>
+        Scenario.Of(Tactics.Takeover, LifeEvent.Disaster).With(plan => plan with { HasAuthorities = true })
+            .HoldsWith("takeovers in a salvage rejected");
+
+    [Fact]
     public void The_flood_of_a_client_without_a_grant_stays_out_of_blocks() =>
         Scenario.OfFloodingStranger.HoldsWith("batches far beyond a stranger's budget");
 }

@@ -109,9 +109,15 @@ internal sealed class Operator
         var current = history.Epochs.Latest;
         var draft = NextEpoch.Draft(current, salvage: Consensus.Salvage.Of(history.Certificate, new(restores.Select(id => id.Nonce))));
         var moved = Distributed.Moves.NotListedIn(current.Terms).ListIn(draft, current);
-        return current.Validators.Where(one => !absent.Any(node => node?.Id == one.Replica)).Aggregate(
-            VerifiedSalvage.Of(history.Epochs, history.Last, moved), (salvage, validator) => salvage.Approve(KeysOf(validator)));
+        if (_world.Member is { } member && _authority is not null && !current.Limits.Owners.IsEmpty)
+            member.Takeover.AttemptInSalvage(history, moved);
+        return Approved(history, moved, [.. absent.Select(node => node?.Id)]);
     }
+
+    /// <exception cref="ConfigurationProblemException">The draft is no valid salvage.</exception>
+    public VerifiedSalvage Approved(ProvenHistory history, NextEpoch draft, ReplicaId?[] absent) =>
+        history.Epochs.Latest.Validators.Where(one => !absent.Contains(one.Replica)).Aggregate(
+            VerifiedSalvage.Of(history.Epochs, history.Last, draft), (salvage, validator) => salvage.Approve(KeysOf(validator)));
 
     /// <summary>Notes the epoch that the restored nodes will start in.</summary>
     public void Begin(VerifiedSalvage salvage) => _epochs.Add(salvage.Next.Configuration);

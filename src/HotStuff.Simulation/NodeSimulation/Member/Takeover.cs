@@ -1,5 +1,6 @@
 using HotStuff.Client;
 using HotStuff.Configuration;
+using HotStuff.Offline;
 
 namespace HotStuff.NodeSimulation;
 
@@ -50,6 +51,32 @@ internal sealed class Takeover(NodeWorld world, SimulatedProcess process)
             }
         }
     });
+
+    /// <summary>No replica votes on a salvage, so <c>restore --salvage</c> must reject each forgery that gets signed.</summary>
+    public void AttemptInSalvage(ProvenHistory history, NextEpoch wanted)
+    {
+        var victim = history.Epochs.Latest.Limits.Owners.Named(Victim)!;
+        using var own = world.Operator.NewKeys(victim.Replicas[0]);
+        foreach (var (what, terms) in Forgeries(wanted.Configuration.Terms, victim, own))
+        {
+            if (OwnerRules.WhyNotApprove(current: null, terms, founders: [], vouchedFor: []) is null && MayBegin(terms))
+                world.Fail(Checks.Rights, $"a salvage that {what} may begin without the approval of {own.Replica}");
+            world.Count("takeovers in a salvage rejected");
+        }
+
+        bool MayBegin(EpochTerms terms)
+        {
+            try
+            {
+                var draft = NextEpoch.After(history.Epochs.Latest, terms);
+                return world.Operator.Approved(history, draft, absent: [own.Replica]).Approve(own).Missing is null;
+            }
+            catch (ConfigurationProblemException)
+            {
+                return false;
+            }
+        }
+    }
 
     private IEnumerable<(string What, EpochTerms Terms)> Forgeries(EpochTerms terms, ListedOwner victim, ReplicaSigner own)
     {
