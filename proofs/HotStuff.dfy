@@ -55,8 +55,9 @@ module HotStuff {
   // `losses` counts how often the replica lost its record, and `past` holds the signatures of all replicas at the time of the last loss.
   datatype Local = Local(record: Record, memory: Memory, losses: nat, past: set<Trace>, committed: set<Block>)
 
-  // The response to a recovery request. The sender's highest certificates open no view above `shown` + 1.
-  datatype Answer = Answer(to: Replica, loss: nat, sender: Replica, isSound: bool, shown: View)
+  // The response to a recovery request. The sender's highest certificates open the view `current`. If it is sound, its highest QC is of
+  // the view `lock` or later.
+  datatype Answer = Answer(to: Replica, loss: nat, sender: Replica, isSound: bool, current: View, lock: View)
 
   datatype State = State(
     votes: set<Vote>, complaints: set<Complaint>, proposals: set<Proposal>, answers: set<Answer>, signed: set<Trace>,
@@ -159,6 +160,15 @@ module HotStuff {
     requires block.Node?
   { if phase <= FirstPhase(variant) then (block.parent, block.phase) else (block, phase - 1) }
 
+  // The honest replicas that have responded from above a view, know their own votes, and have no QC above the justify.
+  ghost function Backers(c: Setting, s: State, view: View, justify: View): set<Replica> {
+    set a <- s.answers | c.committee.IsHonest(a.sender) && a.isSound && a.current > view && a.lock <= justify :: a.sender
+  }
+  // Every quorum that has voted up to the view includes a backer, so no lock of such a quorum is above the justify.
+  ghost predicate PeersReplaceLock(c: Setting, s: State, view: View, justify: View) {
+    |Backers(c, s, view, justify)| > c.committee.MaxFaulty()
+  }
+
   ghost predicate CastVote(c: Setting, s: State, t: State, r: Replica, block: Block, phase: Phase, extendsLock: bool) {
     Exists(c, s, r) && !s.locals[r].memory.Lost? && IsPhase(c.variant, phase) && IsAcceptable(c.given, block)
     && var record := s.locals[r].record;
@@ -170,7 +180,7 @@ module HotStuff {
     && !HasComplained(block.view, record.complained)
     && !IsForgotten(block.view, record.floor)
     && (phase == FirstPhase(c.variant) ==>
-          ReplacesLostLock(block.parent.View(), record.floor)
+          (ReplacesLostLock(block.parent.View(), record.floor) || PeersReplaceLock(c, s, record.floor, block.parent.View()))
           && (extendsLock ==> Extends(block.parent, record.lock))
           && MayExtend(c.variant, record.lock, block, extendsLock))
     && t == s.(votes := s.votes + {Vote(r, block, phase)},
@@ -222,7 +232,7 @@ module HotStuff {
 
   ghost predicate Reply(c: Setting, s: State, t: State, r: Replica, answer: Answer) {
     Exists(c, s, r) && answer.sender == r && answer.isSound == s.locals[r].memory.Sound?
-    && Before(s.locals[r].record.current) <= answer.shown
+    && answer.current == s.locals[r].record.current && answer.lock == Later(s.locals[r].record.lock.View(), s.locals[r].record.floor)
     && Exists(c, s, answer.to) && answer.loss == s.locals[answer.to].losses
     && t == s.(answers := s.answers + {answer})
   }
@@ -231,7 +241,7 @@ module HotStuff {
   // themselves.
   ghost predicate Recover(c: Setting, s: State, t: State, r: Replica, answers: set<Answer>, highest: View) {
     Exists(c, s, r) && s.locals[r].memory.Lost? && highest < 0x7fff_ffff_ffff_fffd
-    && (forall a <- answers :: a.to == r && a.loss == s.locals[r].losses && a.sender != r && a.shown <= highest
+    && (forall a <- answers :: a.to == r && a.loss == s.locals[r].losses && a.sender != r && Before(a.current) <= highest
                                && (a in s.answers || a.sender in c.committee.byzantine))
     && c.committee.IsQuorum(set a <- answers :: a.sender)
     && |c.committee.byzantine + set a <- answers | !a.isSound :: a.sender| <= c.committee.MaxFaulty()

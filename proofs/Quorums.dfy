@@ -37,5 +37,15 @@ module Quorums {
       if (a * b) <= faulty { SubsetSize(a * b, faulty); assert false; }
       r :| r in a * b && r !in faulty;
     }
+
+    // A quorum leaves out at most f replicas.
+    lemma Meets(quorum: set<Replica>, some: set<Replica>) returns (r: Replica)
+      requires IsQuorum(quorum) && Below(some, size) && |some| > MaxFaulty()
+      ensures r in quorum && r in some
+    {
+      SizeBelow(quorum + some, size);
+      assert |quorum + some| == |quorum| + |some| - |quorum * some|;
+      r :| r in quorum * some;
+    }
   }
 }

@@ -105,6 +105,12 @@ module Replays {
   const Floor: Index := 5
   const Registers: Index := 6
 
+  // The fields of a sound replica's recovery response that a lost lock depends on.
+  const Backer: Index := 0
+  const BackedView: Index := 1
+  const BackedLock: Index := 2
+  const BackedFields: Index := 3
+
   ghost predicate IsNumber(n: nat) { true }
   ghost function AllCommands(): iset<nat> { iset n: nat {:trigger IsNumber(n)} | true }
   ghost function From(first: nat, size: nat): set<Replica> { set r {:trigger IsNumber(r)} | first <= r < size }
@@ -140,11 +146,17 @@ module Replays {
     const memories: array<Recall>
 
     // How often each replica lost its record, and the recovery responses by replica and sender: the loss that a response belongs to,
-    // whether its sender was sound, and the view that it showed.
+    // whether its sender was sound, and the sender's current view.
     const losses: array<Index>
     const answered: array2<Index>
     const sound: array2<bool>
     const shown: array2<View>
+    ghost var shownLocks: (int, int) -> View
+
+    // All responses of sound replicas to those that have lost a record.
+    var backings: Index
+    const backing: array2<View>
+    ghost var backed: seq<Answer>
 
     ghost var c: Setting
     ghost var s: State
@@ -152,7 +164,7 @@ module Replays {
 
     ghost function Objects(): set<object> {
       {this, tally, tally.counts, tally.has, views, parents, phases, kinds, closed, ended, registers, locks, proposals, memories,
-       losses, answered, sound, shown}
+       losses, answered, sound, shown, backing}
     }
 
     ghost predicate SettingIsValid()
@@ -213,14 +225,26 @@ module Replays {
       && sound.Length0 == size as int && sound.Length1 == size as int && shown.Length0 == size as int && shown.Length1 == size as int
       && (forall r | 0 <= r < honest as int :: r in s.locals && s.locals[r].losses == losses[r] as int)
       && (forall r, q | 0 <= r < honest as int && 0 <= q < honest as int && answered[r, q] > 0 ::
-            Answer(r, answered[r, q] as int, q, sound[r, q], shown[r, q]) in s.answers)
+            Answer(r, answered[r, q] as int, q, sound[r, q], shown[r, q], shownLocks(r, q)) in s.answers)
+    }
+
+    ghost predicate BackingsAreValid()
+      reads this, backing
+    {
+      backing.Length0 == capacity as int && backing.Length1 == BackedFields as int
+      && |backed| == backings as int <= capacity as int
+      && forall i | 0 <= i < |backed| ::
+        backed[i] in s.answers && backed[i].isSound && backed[i].sender == backing[i, Backer] as int
+        && backed[i].current == backing[i, BackedView] && backed[i].lock == backing[i, BackedLock]
     }
 
     ghost predicate Valid()
       reads Objects()
     {
-      |{parents, locks, proposals, losses}| == 4 && views != ended && registers != shown && answered != tally.counts
-      && SettingIsValid() && BlocksAreValid() && TallyIsValid() && RecordsAreValid() && AnswersAreValid() && Inv(c, s)
+      |{parents, locks, proposals, losses}| == 4 && views != ended && answered != tally.counts
+      && registers != shown && registers != backing && shown != backing
+      && SettingIsValid() && BlocksAreValid() && TallyIsValid() && RecordsAreValid() && AnswersAreValid() && BackingsAreValid()
+      && Inv(c, s)
     }
 
     // An accepted call takes one step of the model, and a rejected call leaves the state unchanged.
@@ -254,6 +278,8 @@ module Replays {
       answered := new Index[size, size];
       sound := new bool[size, size];
       shown := new View[size, size];
+      backings := 0;
+      backing := new View[capacity, BackedFields];
       new;
       SizeFrom(honest as int, size as int);
       views[0], parents[0], closed[0] := 0, 0, false;
@@ -277,7 +303,7 @@ module Replays {
       }
       c := Setting(VariantOf(rules), Committee(size as int, From(honest as int, size as int)), AllCommands());
       s := State({}, {}, {}, {}, {}, map r: Replica {:trigger IsNumber(r)} | 0 <= r < honest as int :: Initially());
-      chain := [Opening];
+      chain, backed := [Opening], [];
       assert c.committee.Ok();
       InitIsSound(c, s);
     }
@@ -424,6 +450,28 @@ module Replays {
       return at == ancestor;
     }
 
+    method HasBackers(view: View, justify: View) returns (result: bool)
+      requires Valid()
+      ensures result ==> PeersReplaceLock(c, s, view, justify)
+    {
+      var count: Index := 0;
+      ghost var backers: set<Replica> := {};
+      for q: Index := 0 to honest
+        invariant count <= q && |backers| == count as int && Below(backers, q as int) && backers <= Backers(c, s, view, justify)
+      {
+        var i: Index := 0;
+        while i < backings && !(backing[i, Backer] == q as View && backing[i, BackedView] > view && backing[i, BackedLock] <= justify)
+          invariant i <= backings
+        { i := i + 1; }
+        if i < backings {
+          assert backed[i] in s.answers && c.committee.IsHonest(backed[i].sender);
+          count, backers := count + 1, backers + {q as int};
+        }
+      }
+      SubsetSize(backers, Backers(c, s, view, justify));
+      return count > (size - 1) / 3;
+    }
+
     method CastVote(r: Index, block: Index, phase: Phase) returns (accepted: bool)
       requires Valid()
       modifies this, registers, tally, tally.counts, tally.has
@@ -442,7 +490,10 @@ module Replays {
          || IsForgotten(views[block], registers[r, Floor]) { return false; }
       var extendsLock := false;
       if isFirst {
-        if !ReplacesLostLock(justify, registers[r, Floor]) { return false; }
+        if !ReplacesLostLock(justify, registers[r, Floor]) {
+          var isBacked := HasBackers(registers[r, Floor], justify);
+          if !isBacked { return false; }
+        }
         if rules == 1 {
           if !NotBelowLock(justify, views[locks[r]]) { return false; }
         } else {
@@ -552,17 +603,41 @@ module Replays {
       return true;
     }
 
-    // Responds to a recovery request. Only a sender's first response after each loss counts.
+    function ReportedLock(r: Index): View
+      requires Valid() && r < honest
+      reads Objects()
+      ensures ReportedLock(r) == Later(s.locals[r as int].record.lock.View(), s.locals[r as int].record.floor)
+    { if views[locks[r]] > registers[r, Floor] then views[locks[r]] else registers[r, Floor] }
+
+    // Responds to a recovery request. Only a sender's first response after each loss counts for the floor.
     method Reply(r: Index, to: Index) returns (accepted: bool)
       requires Valid()
       modifies this, answered, sound, shown
       ensures Valid() && Took(accepted)
     {
       if r >= honest || to >= honest || losses[to] == 0 || answered[to, r] == losses[to] { return false; }
-      var current := registers[r, Current];
-      answered[to, r], sound[to, r], shown[to, r] := losses[to], memories[r] == 0, if current == 0 then 0 else current - 1;
+      ghost var before, lock, earlier := s, ReportedLock(r), shownLocks;
+      answered[to, r], sound[to, r], shown[to, r] := losses[to], memories[r] == 0, registers[r, Current];
+      shownLocks := (i, k) => if i == to as int && k == r as int then lock else earlier(i, k);
+      ghost var answer := Answer(to as int, losses[to] as int, r as int, sound[to, r], shown[to, r], lock);
+      s := s.(answers := s.answers + {answer});
+      assert HotStuff.Reply(c, before, s, r as int, answer);
+      NextKeepsInv(c, before, s);
+      return true;
+    }
+
+    // The same response, as it counts for the replacement of a lost lock.
+    method Back(r: Index, to: Index) returns (accepted: bool)
+      requires Valid()
+      modifies this, backing
+      ensures Valid() && Took(accepted)
+    {
+      if r >= honest || to >= honest || losses[to] == 0 || memories[r] != 0 || backings == capacity { return false; }
+      var lock := ReportedLock(r);
       ghost var before := s;
-      ghost var answer := Answer(to as int, losses[to] as int, r as int, sound[to, r], shown[to, r]);
+      ghost var answer := Answer(to as int, losses[to] as int, r as int, true, registers[r, Current], lock);
+      backing[backings, Backer], backing[backings, BackedView], backing[backings, BackedLock] := r as View, registers[r, Current], lock;
+      backings, backed := backings + 1, backed + [answer];
       s := s.(answers := s.answers + {answer});
       assert HotStuff.Reply(c, before, s, r as int, answer);
       NextKeepsInv(c, before, s);
@@ -597,7 +672,7 @@ module Replays {
       requires r in s.locals
       reads this
     {
-      (forall a <- answers :: a.to == r && a.loss == s.locals[r].losses && a.sender != r && a.shown <= highest
+      (forall a <- answers :: a.to == r && a.loss == s.locals[r].losses && a.sender != r && Before(a.current) <= highest
                               && (a in s.answers || a.sender in c.committee.byzantine))
       && c.committee.IsQuorum(set a <- answers :: a.sender)
       && |c.committee.byzantine + set a <- answers | !a.isSound :: a.sender| <= c.committee.MaxFaulty()
@@ -616,10 +691,11 @@ module Replays {
         invariant count <= q && doubtful <= q && |senders| == count as int && |unsound| == doubtful as int
         invariant senders == (set a <- answers :: a.sender) && unsound == set a <- answers | !a.isSound :: a.sender
         invariant Below(senders, q as int) && unsound <= senders
-        invariant forall a <- answers :: a.to == r as int && a.loss == loss && a.sender != r as int && a.shown <= highest && a in s.answers
+        invariant forall a <- answers ::
+          a.to == r as int && a.loss == loss && a.sender != r as int && Before(a.current) <= highest && a in s.answers
       {
-        if q != r && answered[r, q] == losses[r] && shown[r, q] <= highest && (sound[r, q] || countDoubtful) {
-          ghost var a := Answer(r as int, loss, q as int, sound[r, q], shown[r, q]);
+        if q != r && answered[r, q] == losses[r] && (shown[r, q] == 0 || shown[r, q] - 1 <= highest) && (sound[r, q] || countDoubtful) {
+          ghost var a := Answer(r as int, loss, q as int, sound[r, q], shown[r, q], shownLocks(r as int, q as int));
           answers := answers + {a};
           senders := senders + {q as int};
           count := count + 1;
@@ -628,13 +704,13 @@ module Replays {
       }
       if count < needed || size - honest + doubtful > (size - 1) / 3 { return false, {}; }
       ghost var byzantine := c.committee.byzantine;
-      ghost var others := set b <- byzantine :: Answer(r as int, loss, b, true, 0);
+      ghost var others := set b <- byzantine :: Answer(r as int, loss, b, true, 0, 0);
       ghost var all := answers + others;
       SizeFrom(honest as int, size as int);
       assert senders * byzantine == {};
       assert |senders + byzantine| == |senders| + |byzantine|;
       assert (set a <- all :: a.sender) == senders + byzantine by {
-        forall b | b in byzantine ensures b in set a <- all :: a.sender { assert Answer(r as int, loss, b, true, 0) in all; }
+        forall b | b in byzantine ensures b in set a <- all :: a.sender { assert Answer(r as int, loss, b, true, 0, 0) in all; }
       }
       assert (set a <- all | !a.isSound :: a.sender) == unsound;
       assert |byzantine + unsound| == |byzantine| + |unsound| by { assert byzantine * unsound == {}; }

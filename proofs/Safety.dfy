@@ -19,16 +19,17 @@ module Safety {
     IsPhase(c.variant, v.phase) && IsAcceptable(c.given, v.block)
     && var (block, phase) := Relied(c.variant, v.block, v.phase); IsCertified(c, s, block, phase)
   }
-  // A replica's later vote is for a block whose parent is at least as high as the lock of its earlier vote.
-  ghost predicate VotesAgree(c: Setting, v: Vote, w: Vote)
+  // A replica's later vote is for a block whose parent is at least as high as the lock of its earlier vote, or as the lock's replacement.
+  ghost predicate VotesAgree(c: Setting, s: State, v: Vote, w: Vote)
     requires v.block.Node? && w.block.Node?
   {
     (v.block.View() == w.block.View() && v.phase == w.phase ==> v == w)
-    && (IsBefore(v, w) && w.phase == FirstPhase(c.variant) ==> w.block.parent.View() >= LockWith(c.variant, v))
+    && (IsBefore(v, w) && w.phase == FirstPhase(c.variant) ==>
+          w.block.parent.View() >= LockWith(c.variant, v) || PeersReplaceLock(c, s, v.block.view, w.block.parent.View()))
   }
   ghost predicate VotesAreSound(c: Setting, s: State, r: Replica) {
     (forall v <- s.votes | v.replica == r :: VoteIsSound(c, s, v))
-    && (forall v <- s.votes, w <- s.votes | v.replica == r && w.replica == r :: VotesAgree(c, v, w))
+    && (forall v <- s.votes, w <- s.votes | v.replica == r && w.replica == r :: VotesAgree(c, s, v, w))
   }
 
   // The safety record prevents any vote that contradicts `v`, either through its last vote and lock or through its floor.
@@ -74,7 +75,20 @@ module Safety {
     && (forall p <- s.proposals | p.replica == r && s.locals[r].memory.Lost? :: CanBeCurrent(c, past, p.block.View()))
     && (forall a <- s.answers | a.to == r :: a.loss <= losses)
     && (forall a <- s.answers | a.to == r && a.loss == losses && a.isSound ::
-          forall view: View | Trace(a.sender, view) in past :: Before(view) <= a.shown)
+          forall view: View | Trace(a.sender, view) in past :: view <= a.current)
+  }
+
+  // A sound replica never votes below the view from which it has responded, and its response covers the locks of all its earlier votes.
+  ghost predicate AnswersAreSound(c: Setting, s: State, r: Replica)
+    requires r in s.locals
+  {
+    var local := s.locals[r];
+    (forall a <- s.answers | a.sender == r && a.isSound ::
+       CanBeCurrent(c, s.signed, a.current)
+       && if local.memory.Lost? then CanBeCurrent(c, local.past, a.current)
+          else a.current <= local.record.current || a.current <= local.record.floor)
+    && (forall a <- s.answers, v <- s.votes | a.sender == r && a.isSound && v.replica == r && v.block.Node? && v.block.view < a.current ::
+          LockWith(c.variant, v) <= a.lock)
   }
 
   ghost predicate CommitsAreSound(c: Setting, s: State, r: Replica)
@@ -86,7 +100,7 @@ module Safety {
 
   ghost predicate ReplicaIsSound(c: Setting, s: State, r: Replica) {
     r in s.locals && VotesAreSound(c, s, r) && RecordIsSound(c, s, r) && ViewsAreSound(c, s, r) && PastIsSound(c, s, r)
-    && CommitsAreSound(c, s, r)
+    && AnswersAreSound(c, s, r) && CommitsAreSound(c, s, r)
   }
   ghost predicate Inv(c: Setting, s: State) {
     c.committee.Ok() && forall r | c.committee.IsHonest(r) :: ReplicaIsSound(c, s, r)
@@ -119,7 +133,7 @@ module Safety {
     if a.Node? && b.Node? {
       var r := SharedVoter(c, s, a, FirstPhase(c.variant), b, FirstPhase(c.variant));
       assert ReplicaIsSound(c, s, r);
-      assert VotesAgree(c, Vote(r, a, FirstPhase(c.variant)), Vote(r, b, FirstPhase(c.variant)));
+      assert VotesAgree(c, s, Vote(r, a, FirstPhase(c.variant)), Vote(r, b, FirstPhase(c.variant)));
     }
   }
 
@@ -172,6 +186,16 @@ module Safety {
       }
   }
 
+  // If peers replace a lock, one of them has voted for each block that is certified up to that view.
+  lemma ReplacedLockIsHighEnough(c: Setting, s: State, b: Block, p: Phase, justify: View)
+    requires Inv(c, s) && b.Node? && IsCertified(c, s, b, p) && PeersReplaceLock(c, s, b.view, justify)
+    ensures LockWith(c.variant, Vote(0, b, p)) <= justify
+  {
+    var r := c.committee.Meets(Voters(c, s, b, p), Backers(c, s, b.view, justify));
+    assert ReplicaIsSound(c, s, r);
+    assert Vote(r, b, p) in s.votes && LockWith(c.variant, Vote(r, b, p)) <= justify;
+  }
+
   // The main lemma: every block that is certified in the view of a decided block, or later, extends the decided block.
   lemma DecidedIsForever(c: Setting, s: State, b: Block, x: Block, p: Phase)
     requires Inv(c, s) && IsDecided(c, s, b) && IsCertified(c, s, x, p) && x.View() >= b.View()
@@ -183,7 +207,8 @@ module Safety {
       CertifiedIsSound(c, s, x, p);
       var r := SharedVoter(c, s, last, phase, x, FirstPhase(c.variant));
       assert ReplicaIsSound(c, s, r);
-      assert VotesAgree(c, Vote(r, last, phase), Vote(r, x, FirstPhase(c.variant)));
+      assert VotesAgree(c, s, Vote(r, last, phase), Vote(r, x, FirstPhase(c.variant)));
+      if PeersReplaceLock(c, s, last.view, x.parent.View()) { ReplacedLockIsHighEnough(c, s, last, phase, x.parent.View()); }
       assert LockWith(c.variant, Vote(r, last, phase)) == LockWith(c.variant, Vote(0, last, phase));
       DecidedIsForever(c, s, b, x.parent, x.phase);
     }

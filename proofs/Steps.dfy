@@ -51,6 +51,11 @@ module Steps {
     }
   }
 
+  lemma ReplacementStays(c: Setting, s: State, t: State, view: View, earlier: View, justify: View)
+    requires s.answers <= t.answers && earlier <= view && PeersReplaceLock(c, s, view, justify)
+    ensures PeersReplaceLock(c, t, earlier, justify)
+  { SubsetSize(Backers(c, s, view, justify), Backers(c, t, earlier, justify)); }
+
   // ---------- parts of the invariant that a step does not affect -------------------------------------------------------------------
 
   lemma VoteStaysSound(c: Setting, s: State, t: State, v: Vote)
@@ -62,7 +67,29 @@ module Steps {
     requires VotesAreSound(c, s, r) && Grows(s, t)
     requires forall v <- t.votes | v.replica == r :: v in s.votes
     ensures VotesAreSound(c, t, r)
-  { forall v | v in t.votes && v.replica == r ensures VoteIsSound(c, t, v) { VoteStaysSound(c, s, t, v); } }
+  {
+    forall v | v in t.votes && v.replica == r ensures VoteIsSound(c, t, v) { VoteStaysSound(c, s, t, v); }
+    forall v, w | v in t.votes && w in t.votes && v.replica == r && w.replica == r ensures VotesAgree(c, t, v, w) {
+      VotesStillAgree(c, s, t, v, w);
+    }
+  }
+
+  lemma VotesStillAgree(c: Setting, s: State, t: State, v: Vote, w: Vote)
+    requires v.block.Node? && w.block.Node? && VotesAgree(c, s, v, w) && s.answers <= t.answers
+    ensures VotesAgree(c, t, v, w)
+  {
+    var justify := w.block.parent.View();
+    if PeersReplaceLock(c, s, v.block.view, justify) { ReplacementStays(c, s, t, v.block.view, v.block.view, justify); }
+  }
+
+  lemma AnswersStayOpen(c: Setting, s: State, t: State, r: Replica)
+    requires r in s.locals && AnswersAreSound(c, s, r) && Grows(s, t)
+    ensures forall a <- s.answers | a.sender == r && a.isSound :: CanBeCurrent(c, t.signed, a.current)
+  {
+    forall a | a in s.answers && a.sender == r && a.isSound ensures CanBeCurrent(c, t.signed, a.current) {
+      CurrentStays(c, s.signed, t.signed, a.current);
+    }
+  }
 
   // If a replica's only new signature is in a view that satisfies CanBeCurrent, all views in which it has signed still satisfy it.
   lemma ViewsStayOpen(c: Setting, s: State, t: State, r: Replica, view: View)
@@ -108,6 +135,7 @@ module Steps {
     CurrentStays(c, s.signed, t.signed, s.locals[r].record.current);
     ViewsStayOpen(c, s, t, r, 1);
     ProposalsStayOpen(c, s, t, r);
+    AnswersStayOpen(c, s, t, r);
     CommitsStaySound(c, s, t, r);
   }
 
@@ -223,12 +251,16 @@ module Steps {
           }
         }
         forall v | v in s.votes && v.replica == r
-          ensures IsBefore(v, vote) && VotesAgree(c, v, vote) && VotesAgree(c, vote, v)
+          ensures IsBefore(v, vote) && VotesAgree(c, t, v, vote) && VotesAgree(c, t, vote, v)
         { OldVotesAgree(c, s, t, r, block, phase, extendsLock, v); }
+        forall v, w | v in s.votes && w in s.votes && v.replica == r && w.replica == r ensures VotesAgree(c, t, v, w) {
+          VotesStillAgree(c, s, t, v, w);
+        }
         assert VotesAreSound(c, t, r);
         CurrentStays(c, s.signed, t.signed, block.view);
         ViewsStayOpen(c, s, t, r, block.view);
         ProposalsStayOpen(c, s, t, r);
+        AnswersStayOpen(c, s, t, r);
         CommitsStaySound(c, s, t, r);
       }
     }
@@ -236,18 +268,26 @@ module Steps {
 
   lemma OldVotesAgree(c: Setting, s: State, t: State, r: Replica, block: Block, phase: Phase, extendsLock: bool, v: Vote)
     requires Inv(c, s) && v in s.votes && v.replica == r && CastVote(c, s, t, r, block, phase, extendsLock)
-    ensures IsBefore(v, Vote(r, block, phase)) && VotesAgree(c, v, Vote(r, block, phase)) && VotesAgree(c, Vote(r, block, phase), v)
+    ensures IsBefore(v, Vote(r, block, phase))
+    ensures VotesAgree(c, t, v, Vote(r, block, phase)) && VotesAgree(c, t, Vote(r, block, phase), v)
   {
     assert ReplicaIsSound(c, s, r);
     assert VoteIsSound(c, s, v);
     var record := s.locals[r].record;
     assert RecordCovers(c, record, v);
-    if v.phase == FirstPhase(c.variant) && v.block.parent.Node? { CertifiedIsSound(c, s, v.block.parent, v.block.phase); }
-    assert LockWith(c.variant, v) <= v.block.view;
+    LockIsNotAboveVote(c, s, v);
+    if v.block.view <= record.floor && PeersReplaceLock(c, s, record.floor, block.parent.View()) {
+      ReplacementStays(c, s, t, record.floor, v.block.view, block.parent.View());
+    }
     if phase == FirstPhase(c.variant) && v.block.view > record.floor && extendsLock {
       ExtendsIsLater(c, s, block.parent, block.phase, record.lock);
     }
   }
+
+  lemma LockIsNotAboveVote(c: Setting, s: State, v: Vote)
+    requires Inv(c, s) && VoteIsSound(c, s, v)
+    ensures LockWith(c.variant, v) <= v.block.view
+  { if v.phase == FirstPhase(c.variant) && v.block.parent.Node? { CertifiedIsSound(c, s, v.block.parent, v.block.phase); } }
 
   lemma ExtendsIsLater(c: Setting, s: State, x: Block, p: Phase, y: Block)
     requires Inv(c, s) && IsCertified(c, s, x, p) && Extends(x, y)
@@ -266,6 +306,7 @@ module Steps {
         CurrentStays(c, s.signed, t.signed, view);
         ViewsStayOpen(c, s, t, r, view);
         ProposalsStayOpen(c, s, t, r);
+        AnswersStayOpen(c, s, t, r);
         CommitsStaySound(c, s, t, r);
       }
     }
@@ -322,6 +363,10 @@ module Steps {
     ensures Inv(c, t)
   {
     assert ReplicaIsSound(c, s, r);
+    forall v | v in s.votes && v.replica == r && answer.isSound ensures LockWith(c.variant, v) <= answer.lock {
+      LockIsNotAboveVote(c, s, v);
+      assert RecordCovers(c, s.locals[r].record, v);
+    }
     forall q | c.committee.IsHonest(q) ensures ReplicaIsSound(c, t, q) {
       assert ReplicaIsSound(c, s, q);
       VotesStaySound(c, s, t, q);
@@ -343,6 +388,9 @@ module Steps {
         }
         forall p | p in t.proposals && p.replica == r ensures p.block.View() <= FloorAbove(highest) {
           FloorIsAboveOpen(c, s, t, r, answers, highest, p.block.View());
+        }
+        forall a | a in t.answers && a.sender == r && a.isSound ensures a.current <= FloorAbove(highest) {
+          FloorIsAboveOpen(c, s, t, r, answers, highest, a.current);
         }
         CommitsStaySound(c, s, t, r);
       }

@@ -52,6 +52,10 @@ mutant 'no vote before a floor is there' HotStuff.dfy '!s.locals[r].memory.Lost?
 mutant 'no vote up to the floor' HotStuff.dfy '&& !IsForgotten(block.view, record.floor)' ''
 mutant 'above the floor only what a justify from above it supports' HotStuff.dfy \
   'ReplacesLostLock(block.parent.View(), record.floor)' 'true'
+mutant 'f+1 peers replace a lost lock' HotStuff.dfy 'justify)| > c.committee.MaxFaulty()' 'justify)| >= c.committee.MaxFaulty()'
+mutant 'only peers that know their votes replace a lost lock' HotStuff.dfy '&& a.isSound && a.current > view' '&& a.current > view'
+mutant 'only peers above the floor replace a lost lock' HotStuff.dfy 'a.current > view' 'a.current >= view'
+mutant 'a lost lock is replaced by the highest certificate of the peers' HotStuff.dfy '&& a.lock <= justify' ''
 mutant 'the floor is two views above all certificates' Decisions.dfy 'highest + 2' 'highest + 1'
 mutant 'a quorum answers before there is a floor' HotStuff.dfy 'c.committee.IsQuorum(set a <- answers :: a.sender)' 'true'
 mutant 'at most f answers of those that lost votes or lie' HotStuff.dfy \

@@ -183,8 +183,6 @@ internal sealed class Replica
         ? Consensus.ReadIndex.Of(_safety.Record, _tree, Setup.Rules)
         : null;
 
-    internal bool HasReplacedLock => _safety.HasReplacedLock;
-
     // Any certificate of this epoch proves that a quorum has run in it.
     private bool MayFound => _recovery.IsBlank && _safety.HighQc.View == View.Genesis && !_ending.IsCertified;
 

@@ -6,9 +6,8 @@ namespace HotStuff.Simulation;
 /// <summary>The result of replaying recorded steps through the model of docs/internals/proofs.md.</summary>
 /// <param name="Replicas">Replicas with a recording.</param>
 /// <param name="Steps">Accepted steps.</param>
-/// <param name="Unknown">Steps skipped after faults exceeded the model's assumptions.</param>
 /// <param name="Refusal">The first rejected step and the reason, or null.</param>
-internal sealed record RecordedRun(int Replicas, long Steps, long Unknown, string? Refusal)
+internal sealed record RecordedRun(int Replicas, long Steps, string? Refusal)
 {
     /// <summary>
     /// Replays one <c>hotstuff node --record</c> file per replica. Files have no timestamps, so each step waits for its dependencies. Up to
@@ -36,9 +35,7 @@ internal sealed record RecordedRun(int Replicas, long Steps, long Unknown, strin
     private sealed class Run(List<RecordedSteps> replicas)
     {
         private readonly Dictionary<Epoch, ModelEpoch> _epochs = [];
-        private readonly HashSet<Epoch> _left = [];
         private long _steps;
-        private long _unknown;
 
         public RecordedRun ToEnd()
         {
@@ -48,10 +45,10 @@ internal sealed record RecordedRun(int Replicas, long Steps, long Unknown, strin
                 // If no replica can make a step, report the rejection in the earliest view. The other replicas are probably waiting for
                 // that step.
                 if (!replicas.Aggregate(false, (moved, replica) => ReplaySteps(replica, refusals) || moved))
-                    return new RecordedRun(replicas.Count, _steps, _unknown, refusals.MinBy(refusal => refusal.View).Reason);
+                    return new RecordedRun(replicas.Count, _steps, refusals.MinBy(refusal => refusal.View).Reason);
             }
 
-            return new RecordedRun(replicas.Count, _steps, _unknown, null);
+            return new RecordedRun(replicas.Count, _steps, null);
         }
 
         /// <summary>Replays steps until one is rejected. Returns whether it made progress.</summary>
@@ -60,22 +57,13 @@ internal sealed record RecordedRun(int Replicas, long Steps, long Unknown, strin
             var moved = false;
             for (; replica.Step is { } step; replica.Next())
             {
-                if (step.LeavesModel)
-                    _left.Add(step.Epoch);
-                if (_left.Contains(step.Epoch))
-                {
-                    _unknown++;
-                }
-                else if (ModelOf(step).Take(replica.Replica, step) is { } refusal)
+                if (ModelOf(step).Take(replica.Replica, step) is { } refusal)
                 {
                     refusals.Add((ViewOf(step), $"{replica.Place}: {replica.Replica}: {refusal}"));
                     return moved;
                 }
-                else
-                {
-                    _steps++;
-                }
 
+                _steps++;
                 moved = true;
             }
 

@@ -24,7 +24,7 @@ internal sealed class OperatedReplica(ConsensusSetup setup, TimeProvider time)
     {
         if (_setup.Filter is { } filter)
             effects = [.. filter(happened, effects)];
-        _setup.Recorder?.Observe(_setup.Replica, happened);
+        _setup.Recorder?.Observe(happened);
         if (_watched)
             _recorder.Note(Now, happened, effects);
         _setup.Record.Value = _setup.Replica.Record;

@@ -15,7 +15,6 @@ internal sealed class StepRecorder : IDisposable
     private readonly StreamWriter _file;
     private readonly HashSet<BlockId> _known = [];
     private bool _hasFailed;
-    private bool _hasReplacedLock;
 
     /// <exception cref="SettingsException">The file cannot be opened.</exception>
     public StepRecorder(string path)
@@ -39,19 +38,9 @@ internal sealed class StepRecorder : IDisposable
     public ILoggingAdapter Log { get; set; } = NoLogger.Instance;
 
     /// <summary>Records the replica's start in an epoch.</summary>
-    public void Start(Replica replica)
-    {
-        _hasReplacedLock = false;
-        Write([replica.StartFrom(replica.Persisted)]);
-    }
+    public void Start(Replica replica) => Write([replica.StartFrom(replica.Persisted)]);
 
-    public void Observe(Replica replica, ReplicaEvent happened)
-    {
-        Write(SafetySteps.In(happened));
-        if (replica.HasReplacedLock && !_hasReplacedLock)
-            Write([new SafetyStep.LockReplaced(replica.Epoch)]);
-        _hasReplacedLock = replica.HasReplacedLock;
-    }
+    public void Observe(ReplicaEvent happened) => Write(SafetySteps.In(happened));
 
     /// <summary>Records a completed Persist, or another effect before it runs.</summary>
     public void Record(Replica replica, Effect effect) => Write(SafetySteps.In(effect, replica.Self));

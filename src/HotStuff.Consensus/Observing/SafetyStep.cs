@@ -5,9 +5,6 @@ namespace HotStuff.Consensus;
 /// <summary>A safety-relevant action. proofs/HotStuff.dfy defines the legal steps (docs/internals/proofs.md).</summary>
 internal abstract record SafetyStep(Epoch Epoch)
 {
-    /// <summary>Whether the Dafny model does not cover this step. The epoch's later steps cannot be replayed.</summary>
-    public bool LeavesModel => this is LockReplaced;
-
     /// <summary>The replica started, or began an epoch.</summary>
     public sealed record Started(Epoch Epoch, ReplicaId Replica, string Protocol, ImmutableArray<ReplicaId> Members, RecordOutline Record)
         : SafetyStep(Epoch);
@@ -35,9 +32,6 @@ internal abstract record SafetyStep(Epoch Epoch)
 
     /// <summary>A recovery request was answered.</summary>
     public sealed record Answered(Epoch Epoch, ReplicaId To) : SafetyStep(Epoch);
-
-    /// <summary>Peers' certificates replaced a <see cref="LostLock"/>.</summary>
-    public sealed record LockReplaced(Epoch Epoch) : SafetyStep(Epoch);
 }
 
 /// <summary>A <see cref="SafetyRecord"/> without signatures. View 0 means none.</summary>

@@ -73,6 +73,9 @@ internal sealed class Recovery(
     {
         if (request.Floor > View.Genesis)
             ExtendToFloor(request.Floor, current);
+        // The response promises that this replica no longer votes below the views of its certificates, which must hold after a crash too.
+        if (outbox.Persisted != safety.Record)
+            outbox.Persist();
         var held = Held.Of(request.Sender);
         outbox.Add(new Effect.Send(request.Sender, new Recollection(self, request.Number, held, safety.HighQc, safety.HighTc)
         {
@@ -214,30 +217,14 @@ internal sealed class Recovery(
         floor = floor < highest ? floor : highest;
         if (floor > _floorOfPeers)
             _floorOfPeers = floor;
-
-        // Persist before responding. The response promises that this replica no longer votes below the views of its certificates, and that
-        // must hold after a crash too.
-        if (outbox.Persisted != safety.Record)
-            outbox.Persist();
     }
 }
 
 /// <summary>Replaces a lost lock with the highest QC of all peers, once they have passed the floor.</summary>
 /// <remarks>
-/// <para>
-/// Otherwise two of four idle replicas with replaced disks would deadlock: both await a QC that needs one of them.
-/// </para>
-/// <para>
-/// Safety. Let block X be committed with a lost vote of view v, at most the floor. Take the voting round that saw the QC locking X.
-/// 1. Its quorum includes n-f-1 peers.
-/// 2. All peers responded from above the floor, so they no longer vote in v.
-/// 3. Unless all n-f-1 are Byzantine or lost votes, one reports the locking QC or a higher one.
-/// 4. So the highest reported QC certifies a block extending X, as do all later QCs.
-/// </para>
-/// <para>
-/// Limit. At most f peers may have lost votes too. With exactly f, only f-1 replicas may be Byzantine (none for n = 4). With more, commits
-/// may be lost, and the lock is not replaced.
-/// </para>
+/// Otherwise two of four idle replicas with replaced disks would deadlock: both await a QC that needs one of them. Safety needs f+1 honest
+/// responders that know their votes (PeersReplaceLock in proofs/HotStuff.dfy). All n-1 peers include as many if at most f of them are
+/// Byzantine or have lost votes, which the floor assumes too.
 /// </remarks>
 internal sealed class LostLock(Committee committee, View floor)
 {

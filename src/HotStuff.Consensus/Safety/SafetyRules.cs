@@ -50,8 +50,6 @@ internal sealed partial class SafetyRules(Committee committee, IProtocolRules ru
     /// <summary>Checks each vote and proposal again, and has it signed. A replica supplies the guard that also sees its effects.</summary>
     internal SafetyGuard Guard { get; init; } = new(committee.Scope, signer, record, isTrusted: true);
 
-    internal bool HasReplacedLock => _lowestJustifyView is not null;
-
     /// <summary>Highest view of a signature that a peer holds but the record lacks, or null.</summary>
     public View? Forgotten(HeldSignatures held)
     {
@@ -192,7 +190,7 @@ internal sealed partial class SafetyRules(Committee committee, IProtocolRules ru
     internal ViewStatus? SignStatus(View view)
     {
         var last = Record.LastVote is { Statement: var vote } ? (vote.View, vote.Block) : default;
-        if ((IsBelowFloor && !HasReplacedLock) || last.View >= view || last.Block != (Record.LastVoted?.Block ?? default)
+        if ((IsBelowFloor && _lowestJustifyView is null) || last.View >= view || last.Block != (Record.LastVoted?.Block ?? default)
             || HighTc is not { } entry || entry.View.Next != view)
         {
             return null;

@@ -69,12 +69,6 @@ internal sealed class StepFolder(string root)
             throw new ProblemException($"{refusal}. The proven model does not allow this step, so the replica may violate safety");
         var replicas = run.Replicas == 1 ? "1 replica" : $"{run.Replicas} replicas";
         Terminal.Line($"All {run.Steps:N0} recorded steps of {replicas} are steps of the proven model.");
-        if (run.Unknown > 0)
-        {
-            Terminal.Line(
-                $"{run.Unknown:N0} steps were skipped: "
-                + "more replicas had lost votes than the model allows.");
-        }
     }
 
     private static IEnumerable<string> FilesIn(string folder)

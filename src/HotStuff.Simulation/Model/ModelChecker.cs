@@ -39,16 +39,12 @@ internal sealed class ModelChecker
     {
         if (IsOver || replica.Behaviour is not null)
             return;
-        if (replica.IsUp && replica.Replica.HasReplacedLock)
-            Take(replica, new SafetyStep.LockReplaced(replica.Epoch.Committee.Epoch));
         foreach (var step in SafetySteps.In(effect, replica.Id))
             Take(replica, step);
     }
 
     private void Take(SimulatedReplica replica, SafetyStep step)
     {
-        if (step.LeavesModel)
-            End();
         if (IsOver || ModelOf(step.Epoch) is not { } model)
             return;
         Steps++;

@@ -73,7 +73,12 @@ internal sealed class ModelEpoch
                 return _committed.Contains((r, closed.Closing)) ? null : $"{closed.Closing} is not committed";
             case SafetyStep.Answered answered:
                 if (_honest.IndexOf(answered.To) is >= 0 and var to)
+                {
+                    MakeRoom();
                     Do(replay => replay.Reply(r, (uint)to));
+                    Do(replay => replay.Back(r, (uint)to));
+                }
+
                 return null;
             default:
                 throw new ArgumentException($"not a step: {step}", nameof(step));
@@ -98,7 +103,7 @@ internal sealed class ModelEpoch
     /// <summary>Rebuilds the model with twice the capacity if it is full.</summary>
     private void MakeRoom()
     {
-        if (_replay.blocks < _replay.capacity && _replay.complaints < _replay.capacity)
+        if (_replay.blocks < _replay.capacity && _replay.complaints < _replay.capacity && _replay.backings < _replay.capacity)
             return;
         _replay = Begin(2 * _replay.capacity);
         foreach (var step in _accepted)

@@ -254,6 +254,17 @@ public sealed class RecoveryTests
         Assert.Empty(Assert.IsType<Proposal>(Assert.Single(asked.OfType<Effect.Broadcast>()).Message).Block.Batches);
     }
 
+    [Fact]
+    public void A_replica_persists_the_certificates_of_every_recovery_response_before_sending_it()
+    {
+        var replica = _inputs.Started(2);
+        replica.Take(_inputs, new NextView(new ReplicaId(0), _inputs.GenesisQc, _inputs.GiveUp(4)));
+
+        var asked = replica.Take(_inputs, new Inquiry(new ReplicaId(3), Number));
+
+        Assert.Equal(new View(4), Assert.Single(asked.TakeWhile(effect => effect is not Effect.Send).OfType<Effect.Persist>()).Record.HighTc!.View);
+    }
+
     [Theory]
     [InlineData(0, true)]
     [InlineData(1, true)]

@@ -67,15 +67,17 @@ public sealed class ReplacedDisksTests
     [InlineData("hotstuff2", 7)]
     [InlineData("basic", 4)]
     [InlineData("basic", 7)]
-    public void When_f_plus_1_replicas_have_new_disks_they_vote_again(string protocol, int replicas)
+    public void When_f_plus_1_replicas_have_new_disks_they_vote_again_by_steps_of_the_proven_model(string protocol, int replicas)
     {
-        var cluster = Start(protocol, replicas);
+        Invariants model = null!;
+        var cluster = Start(protocol, replicas, cluster => model = new Invariants(cluster, Judges.Model));
         var replaced = cluster.Replicas.TakeLast(cluster.Keys.Committee.OneHonest).ToList();
         foreach (var replica in replaced)
             ReplaceDisk(cluster, replica);
         Assert.True(cluster.RunUntil(() => replaced.All(MayVote), 30 * Second));
         Assert.All(replaced, replica => Assert.True(replica.Replica.Record.Floor > View.Genesis));
         AssertAnswers(cluster, Commands + 1);
+        Assert.False(model.IsBeyondModel);
     }
 
     [VariantTheory]
@@ -93,9 +95,10 @@ public sealed class ReplacedDisksTests
         Assert.Equal(certified, cluster.Replicas.Max(replica => replica.Status.HighQcView));
     }
 
-    internal static SimulatedCluster Start(string protocol, int replicas)
+    internal static SimulatedCluster Start(string protocol, int replicas, Action<SimulatedCluster>? watch = null)
     {
         var cluster = new SimulatedCluster(replicas, DefaultOptions with { Pacemaker = WorldPlan.Pacemaker }, protocol: protocol);
+        watch?.Invoke(cluster);
         cluster.Start();
         // Each replica leads, and holds votes of the others.
         for (var i = 1; i <= Commands; i++)
