@@ -33,8 +33,11 @@ internal static class ProofFile
     }
 
     /// <summary>Returns the kind of proof that a file declares; throws if it declares none.</summary>
-    public static string WhatIn(string file, ReadOnlyMemory<byte> content) =>
-        JsonFields.Parse(file, content, FileKind.Proof).Text("proves");
+    public static string WhatIn(string file, ReadOnlyMemory<byte> content) => Parse(file, content).Text("proves");
+
+    /// <summary>Also accepts a web API's response with a receipt. Nobody has signed the rest of that response.</summary>
+    public static JsonFields Parse(string file, ReadOnlyMemory<byte> content) =>
+        JsonFields.Parse(file, content, FileKind.Proof) is var all && all.HasObject("receipt") ? all.Object("receipt") : all;
 
     public static string Hex(ReadOnlyMemory<byte> bytes) => Convert.ToHexStringLower(bytes.Span);
 

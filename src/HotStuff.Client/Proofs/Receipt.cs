@@ -22,7 +22,7 @@ public sealed class Receipt
     /// <exception cref="ConfigurationProblemException">The file is unreadable or not a receipt.</exception>
     public static Receipt Load(string path) => new(ReceiptFile.Decode(path, ConfigurationFile.Read(path, ProofFile.MaxBytes)));
 
-    /// <summary>Parses JSON from a file or the HTTP gateway.</summary>
+    /// <summary>Parses JSON from a file or the HTTP gateway, or a web API's response that has the key <c>receipt</c>.</summary>
     /// <exception cref="ConfigurationProblemException">The JSON is not a receipt.</exception>
     public static Receipt Read(ReadOnlyMemory<byte> json) => new(ReceiptFile.Decode("the receipt", json));
 
@@ -161,7 +161,7 @@ internal static class ReceiptFile
     /// <exception cref="ConfigurationProblemException">It is not a receipt.</exception>
     public static ReceiptContent Decode(string file, ReadOnlyMemory<byte> content)
     {
-        var fields = JsonFields.Parse(file, content, FileKind.Proof);
+        var fields = ProofFile.Parse(file, content);
         var (chain, epoch, height) = ProofFile.ReadBegin(fields, Proves);
         var batch = fields.OptionalObject("batch");
         var path = batch?.Digests("path", MaxPath);

@@ -29,8 +29,8 @@ public sealed class FileKindTests : IDisposable
         await File.WriteAllTextAsync(other, json.ToJsonString());
         await FailsAsync("is an epoch file", "status", "--genesis", other);
 
-        await File.WriteAllTextAsync(other, """{"answer":1,"receipt":{"proves":"command","chainId":"00"}}""");
-        await FailsAsync("has a receipt or proof inside its key \"receipt\"", "verify", other, "--genesis", genesis);
+        await File.WriteAllTextAsync(other, """{"answer":1,"data":{"proves":"command","chainId":"00"}}""");
+        await FailsAsync("has a receipt or proof inside its key \"data\"", "verify", other, "--genesis", genesis);
     }
 
     private static async Task FailsAsync(string problem, params string[] arguments) =>

@@ -11,7 +11,7 @@ internal static class NodeProgram
     {
         try
         {
-            return RunAsync(["--version"]).GetAwaiter().GetResult().ExitCode == 0 ? null : "a node that runs";
+            return RunInAsync(folder: "", "node", "--version").GetAwaiter().GetResult().ExitCode == 0 ? null : "a node that runs";
         }
         catch (Win32Exception)
         {
@@ -21,12 +21,14 @@ internal static class NodeProgram
 
     /// <summary>Runs a file of the repository to completion.</summary>
     public static Task<ProcessResult> RunAsync(string file, params string[] arguments) =>
-        RunAsync([Path.Combine(Checkout.Root, file), .. arguments]);
+        RunInAsync(folder: "", "node", [Path.Combine(Checkout.Root, file), .. arguments]);
 
-    private static async Task<ProcessResult> RunAsync(IEnumerable<string> arguments)
+    /// <summary>Runs <c>node</c> or <c>npm</c> in a folder.</summary>
+    public static async Task<ProcessResult> RunInAsync(string folder, string program, params string[] arguments)
     {
-        var info = new ProcessStartInfo("node", arguments)
+        var info = new ProcessStartInfo(program == "npm" && OperatingSystem.IsWindows() ? "npm.cmd" : program, arguments)
         {
+            WorkingDirectory = folder,
             UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,

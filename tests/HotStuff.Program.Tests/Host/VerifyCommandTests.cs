@@ -157,7 +157,7 @@ public sealed class VerifyCommandTests
         }
     }
 
-    private static Receipt ReceiptOf(Genesis genesis, ReplicaSigner signer, byte[] command, byte[] result, EpochChain? epochs = null, long height = 1)
+    internal static Receipt ReceiptOf(Genesis genesis, ReplicaSigner signer, byte[] command, byte[] result, EpochChain? epochs = null, long height = 1)
     {
         epochs ??= EpochChain.Of(genesis);
         var content = new ReceiptContent(
@@ -166,9 +166,9 @@ public sealed class VerifyCommandTests
         return new Receipt(content with { Signatures = [signature with { Signature = signer.Sign(content.StatementOf(signature)) }] });
     }
 
-    private static byte[] Call(string name, string json) => [(byte)name.Length, .. Encoding.UTF8.GetBytes(name + json)];
+    internal static byte[] Call(string name, string json) => [(byte)name.Length, .. Encoding.UTF8.GetBytes(name + json)];
 
-    private static byte[] Command(byte kind, string name, string json) => [kind, .. new byte[16 + 8], .. Call(name, json)];
+    internal static byte[] Command(byte kind, string name, string json) => [kind, .. new byte[16 + 8], .. Call(name, json)];
 
     private static string Shown(byte[] command, byte[] result, string? machine = null) => string.Join(
         " -> ", ReceiptWords.Of(command, result, machine).Where(line => line.What is "command" or "result").Select(line => line.Text));
