@@ -71,7 +71,8 @@ public sealed class ChainPoller(IHotStuffClient client)
                     return answer.Result;
                 }
             }
-            catch (HotStuffClientException failure) when (failure.Reason is ClientFailure.TimedOut or ClientFailure.NoQuorumReachable)
+            catch (HotStuffClientException failure) when (failure.Reason is ClientFailure.TimedOut or ClientFailure.NoQuorumReachable
+                or ClientFailure.Overloaded or ClientFailure.ReplicaUnavailable)
             {
                 // The chain is idle or unavailable.
             }

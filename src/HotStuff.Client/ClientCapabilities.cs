@@ -47,6 +47,12 @@ public sealed class ClientCapabilities
     /// <remarks>Null if only <see cref="IHotStuffClient.StatusAsync"/> can tell.</remarks>
     internal Func<TimeSpan, CancellationToken, Task<IReadOnlyList<NodeStatus?>>>? StatusOfQuorum { get; init; }
 
+    /// <summary>Queries the replica in this process; null if there is none.</summary>
+    internal Func<ReadOnlyMemory<byte>, CancellationToken, Task<OwnAnswer>>? QueryOwnReplica { get; init; }
+
+    /// <summary>Not null if all queries go to the replica in this process, and nothing can be submitted.</summary>
+    internal Observing? Observer { get; init; }
+
     /// <summary>The last exception of the rules, if they run in this process.</summary>
     internal Func<Exception?> LastFailure { get; init; } = () => null;
 
@@ -76,3 +82,7 @@ public sealed class ClientCapabilities
         }
     }
 }
+
+/// <summary>What an observer's client has in place of an empty command, after which other clients see the current state.</summary>
+/// <param name="ValidatorsHeight">Asks the validators for a recent height. It fails while they are down.</param>
+internal sealed record Observing(Func<CancellationToken, Task<Height>> ValidatorsHeight);

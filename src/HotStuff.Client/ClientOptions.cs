@@ -110,6 +110,9 @@ public sealed record ClientOptions
     /// <summary>Sockets, threads and randomness; simulations replace them.</summary>
     internal HostRuntime Runtime { get; init; } = HostRuntime.Default;
 
+    /// <summary>Whether the validators deny this client every request.</summary>
+    internal bool LacksGrant => Credentials is null && Genesis.Limits.Authorities is not null;
+
     /// <summary>Returns these options with the clock, sockets, threads and randomness of a runtime.</summary>
     internal ClientOptions On(HostRuntime runtime) => this with { Runtime = runtime, TimeProvider = runtime.Time };
 

@@ -65,6 +65,11 @@ public enum ClientFailure
 
     /// <summary>The answer to a query exceeds 16 MiB. Ask for less.</summary>
     AnswerTooLarge,
+
+    /// <summary>
+    /// The host's own replica cannot answer: it is catching up, has diverged, or is no longer an observer. The message says which.
+    /// </summary>
+    ReplicaUnavailable,
 }
 
 /// <summary>A failed request, with a one-line message.</summary>

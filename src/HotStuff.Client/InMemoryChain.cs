@@ -24,6 +24,9 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
 
     public long Height { get; private set; }
 
+    /// <summary>The time of the last block; null before the first.</summary>
+    public DateTimeOffset? Time => Height == 0 ? null : _time;
+
     public int Version { get; set; } = 1;
 
     /// <summary>The owners that have a name, or have replaced their keys.</summary>
@@ -41,7 +44,7 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
     /// <summary>Creates the table of one client, and accepts the authority of its grant.</summary>
     public ClientTable Open(ClientId client, ClientGrant? grant)
     {
-        if (grant is null)
+        if (grant is null or { IsObserver: true })
             return new ClientTable(Limits);
         Accept(grant.AuthorityKey);
         var table = new ClientTable(Limits, _access);
@@ -85,7 +88,10 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
     public string? Query(ClientGrant? grant, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
     {
         grant = grant?.BoundTo(EpochOwners);
-        if (grant is not null && _access!.WhyNotQuery(grant, Now, machine, query) is { } denial)
+        var denial = grant is null ? null
+            : grant.IsObserver ? machine.WhyDenied(grant, query, isQuery: true)
+            : _access!.WhyNotQuery(grant, Now, machine, query);
+        if (denial is not null)
             return denial;
         machine.Query(Rules.ForQuery(grant), query, result);
         return null;

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Text;
 using HotStuff.Client.Sessions;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
@@ -88,7 +87,10 @@ public sealed class InMemoryClient : IHotStuffClient
         Clock = _chain.Clock,
         Limits = () => _chain.Limits,
         MaxCommandBytesEver = () => MaxCommandBytes,
-        Member = cancellation => Run(() => _grant is null ? null : _chain.MemberOf(_grant), cancellation),
+        Member = cancellation => Run(() => _grant is null or { IsObserver: true } ? null : _chain.MemberOf(_grant), cancellation),
+        QueryOwnReplica = (query, cancellation) =>
+            Run(() => new OwnAnswer(Query(query), new Height(_chain.Height), _chain.Time, IsFollowing: true), cancellation),
+        Observer = _grant is { IsObserver: true } ? new(cancellation => Run(() => new Height(_chain.Height), cancellation)) : null,
         LastFailure = () => (_chain.Machine as IExplainedMachine)?.LastFailure,
     };
 
@@ -159,29 +161,10 @@ public sealed class InMemoryClient : IHotStuffClient
     /// <inheritdoc/>
     /// <remarks>A future height fails at once with <see cref="ClientFailure.TimedOut"/>, instead of waiting for a block.</remarks>
     public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellationToken = default) => Run(
-        () =>
-        {
-            QuerySender.RequireRoom(query, _chain.Limits);
-            if (atLeast.Number > _chain.Height)
-                throw new HotStuffClientException(
-                    ClientFailure.TimedOut, $"the height is {_chain.Height} and has not reached {atLeast.Number} yet");
-            var answer = new ArrayBufferWriter<byte>();
-            string? denial;
-            try
-            {
-                denial = _chain.Query(_grant, query.Span, answer);
-            }
-            catch (Exception exception)
-            {
-                throw new HotStuffClientException(ClientFailure.QueryFailed, $"the state machine threw: {exception.Message}", exception);
-            }
-
-            if (denial is not null)
-                throw Failures.Denied(Encoding.UTF8.GetBytes(denial));
-            return answer.WrittenCount <= ExecutionRules.MaxAnswerBytes
-                ? new QueryResult(answer.WrittenMemory, new Height(_chain.Height))
-                : throw Failures.AnswerTooLarge();
-        },
+        () => atLeast.Number <= _chain.Height
+            ? new QueryResult(Query(query), new Height(_chain.Height))
+            : throw new HotStuffClientException(
+                ClientFailure.TimedOut, $"the height is {_chain.Height} and has not reached {atLeast.Number} yet"),
         cancellationToken);
 
     /// <inheritdoc/>
@@ -217,8 +200,29 @@ public sealed class InMemoryClient : IHotStuffClient
     private static CommandResult Allowed(CommandResult result) =>
         result.Status == CommandStatus.Denied ? throw Failures.Denied(result.Result.Span) : result;
 
+    private ReadOnlyMemory<byte> Query(ReadOnlyMemory<byte> query)
+    {
+        QuerySender.RequireRoom(query, _chain.Limits);
+        var answer = new ArrayBufferWriter<byte>();
+        string? denial;
+        try
+        {
+            denial = _chain.Query(_grant, query.Span, answer);
+        }
+        catch (Exception exception)
+        {
+            throw new HotStuffClientException(ClientFailure.QueryFailed, $"the state machine threw: {exception.Message}", exception);
+        }
+
+        if (denial is not null)
+            throw Failures.Denied(denial);
+        return answer.WrittenCount <= ExecutionRules.MaxAnswerBytes ? answer.WrittenMemory : throw Failures.AnswerTooLarge();
+    }
+
     private CommandResult Execute(ReadOnlyMemory<byte> command)
     {
+        if (_grant is { IsObserver: true })
+            throw Failures.OnlyObserves();
         RequireRoom(command);
         var batch = CommandBatch.Create(_session, ++_executed, [command]);
         var results = _chain.Execute(_clients, batch).GetEnumerator();

@@ -28,6 +28,9 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
     /// <summary>What the host knows about a failure to connect; null if nothing.</summary>
     internal Func<string?> WhyUnreachable { get; init; } = () => null;
 
+    /// <summary>The replica in this process, if there is one.</summary>
+    internal OwnReads? Own { get; init; }
+
     /// <inheritdoc/>
     public ClientStatistics Statistics => _client?.Statistics ?? new ClientStatistics(0, 0, 0, 0, 0, 0, 0, 0, 0);
 
@@ -45,6 +48,7 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
         Member = cancellation => options.Credentials is null
             ? Task.FromResult<ClientMember?>(null)
             : UseAsync(client => client.Capabilities.Member(cancellation), cancellation),
+        QueryOwnReplica = Own is { } own ? (query, cancellation) => own.QueryAsync(query, Height.Genesis, cancellation) : null,
         TrySubscribe = (topic, after) => _client?.Capabilities.TrySubscribe(topic, after),
         StatusOfQuorum = (timeout, cancellation) =>
             UseAsync(client => client.Capabilities.StatusOfQuorum!(timeout, cancellation), cancellation),

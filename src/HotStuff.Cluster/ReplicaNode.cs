@@ -196,6 +196,8 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     internal IReadOnlyList<BlockDescription> Blocks(int most) => BlockListing.Newest(_opened.Store, _actors.Record.Value, most);
 
+    internal IOwnReplica OpenToHost(NodeObserver observer) => _actors.OpenToHost(observer);
+
     internal long ClientDisconnects(ClientDisconnect reason) => _clientPort.Disconnects(reason);
 
     /// <inheritdoc/>

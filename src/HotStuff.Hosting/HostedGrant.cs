@@ -1,4 +1,5 @@
 using HotStuff.Client;
+using HotStuff.StateMachine;
 using HotStuff.Transport;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -14,6 +15,13 @@ internal sealed class HostedGrant(
     private readonly GrantCheck? _check = GrantCheck.Of(client);
     private CredentialWatch? _watch;
 
+    private string? WhyUnusableWithoutGrant => ClientCapabilities.Of(client).Source switch
+    {
+        ObserverClient observer => observer.Own.WhyUnreadable,
+        ReconnectingClient { Options.LacksGrant: true } => RightsCommand.NoGrant,
+        _ => null,
+    };
+
     public Task StartAsync(CancellationToken cancellationToken)
     {
         // The replica may start after this service.
@@ -25,7 +33,7 @@ internal sealed class HostedGrant(
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        _check is not null && await _check.WhyInvalidAsync() is { } problem
+        (_check is null ? WhyUnusableWithoutGrant : await _check.WhyInvalidAsync()) is { } problem
             ? HealthCheckResult.Unhealthy(problem)
             : HealthCheckResult.Healthy();
 

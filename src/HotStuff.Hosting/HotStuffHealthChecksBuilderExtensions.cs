@@ -1,3 +1,4 @@
+using HotStuff.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -10,7 +11,7 @@ public static class HotStuffHealthChecksBuilderExtensions
     /// <remarks>
     /// <paramref name="name"/>, tagged <c>ready</c>, is healthy when the replica has caught up and reaches a quorum. The same name plus
     /// <c>-live</c>, tagged <c>live</c>, is healthy while the replica runs. The first is degraded when the stored responses of a
-    /// typed service approach their limit.
+    /// typed service approach their limit, and while an observer that serves its host's reads is disconnected or behind.
     /// </remarks>
     public static IHealthChecksBuilder AddHotStuffReplica(this IHealthChecksBuilder builder, string name = "hotstuff")
     {
@@ -20,7 +21,8 @@ public static class HotStuffHealthChecksBuilderExtensions
 
     private static HealthCheckRegistration Check(string name, string tag, bool isReadiness) => new(
         name,
-        services => new ReplicaHealthCheck(services.GetRequiredService<ReplicaService>(), isReadiness),
+        services => new ReplicaHealthCheck(
+            services.GetRequiredService<ReplicaService>(), services.GetService<IHotStuffClient>(), isReadiness),
         HealthStatus.Unhealthy,
         [tag]);
 }

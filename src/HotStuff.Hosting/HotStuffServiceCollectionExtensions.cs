@@ -1,6 +1,7 @@
 using HotStuff.Client;
 using HotStuff.StateMachine;
 using HotStuff.Typed;
+using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc.ApiExplorer;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.Configuration;
@@ -15,9 +16,6 @@ namespace HotStuff.Hosting;
 /// <summary>Adds a replica or client to a .NET host.</summary>
 public static class HotStuffServiceCollectionExtensions
 {
-    private const string NotStarted = "this host's replica has not started: send from a BackgroundService, or from a hosted service "
-        + "that is added after the replica, or write initial rows in Begin";
-
     /// <summary>Runs a replica for the host's lifetime. It serves clients once the host has started.</summary>
     /// <remarks>
     /// An invalid setting fails startup with a <see cref="HotStuffException"/>, and exit code 2 if uncaught. A later replica failure stops
@@ -44,17 +42,10 @@ public static class HotStuffServiceCollectionExtensions
             .Configure(configure ?? (_ => { }))
             .Configure(options => options.IntendedChains.Add(options.GenesisFile));
         services.TryAddSingleton<ClientConfiguration>();
-        services.TryAddSingleton<IHotStuffClient>(provider =>
-        {
-            // A client with a genesis file of its own may use another chain than the host's replica.
-            var hasOwnFile = provider.GetRequiredService<IOptions<HotStuffClientOptions>>().Value.GenesisFile is not null;
-            var replica = hasOwnFile ? null : provider.GetService<ReplicaService>();
-            return new ReconnectingClient(provider.GetRequiredService<ClientConfiguration>().Read())
-            {
-                RecentGenesis = () => (replica?.Replica?.Node as IEpochNode)?.RecentGenesis,
-                WhyUnreachable = () => replica is { Replica: null } ? NotStarted : null,
-            };
-        });
+        services.TryAddSingleton<RecencyHeaders>();
+        services.TryAddEnumerable(
+            ServiceDescriptor.Singleton<IStartupFilter, RecencyHeaders>(provider => provider.GetRequiredService<RecencyHeaders>()));
+        services.TryAddSingleton(CreateClient);
         AddClientHealth(services);
         return services.AddHostedService<ClientCheck>();
     }
@@ -112,6 +103,25 @@ public static class HotStuffServiceCollectionExtensions
 
     internal static IServiceCollection AddTicker(this IServiceCollection services) =>
         services.AddTypedClient(options => options.IntendedChains.Add(null)).AddHostedService<Ticker>();
+
+    private static IHotStuffClient CreateClient(IServiceProvider provider)
+    {
+        // A client with a genesis file of its own may use another chain than the host's replica.
+        var hasOwnFile = provider.GetRequiredService<IOptions<HotStuffClientOptions>>().Value.GenesisFile is not null;
+        var replica = hasOwnFile ? null : provider.GetService<ReplicaService>();
+        var options = provider.GetRequiredService<ClientConfiguration>().Read();
+        var client = new ReconnectingClient(options)
+        {
+            RecentGenesis = () => (replica?.Replica?.Node as IEpochNode)?.RecentGenesis,
+            WhyUnreachable = () => replica is { Replica: null } ? OwnReads.NotStarted : null,
+            Own = replica is null ? null : new OwnReads(options, replica.Started),
+        };
+        if (client.Own is null || !options.LacksGrant)
+            return client;
+        var headers = provider.GetRequiredService<RecencyHeaders>();
+        headers.IsEnabled = true;
+        return new ObserverClient(client.Own, client, headers.Note);
+    }
 
     private static IServiceCollection AddTypesOf(Type stateMachine, IServiceCollection services)
     {

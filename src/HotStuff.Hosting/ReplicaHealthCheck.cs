@@ -1,13 +1,19 @@
+using HotStuff.Client;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace HotStuff.Hosting;
 
 /// <summary>Reports liveness, or readiness as <c>/readyz</c> does.</summary>
-internal sealed class ReplicaHealthCheck(ReplicaService service, bool isReadiness) : IHealthCheck
+internal sealed class ReplicaHealthCheck(ReplicaService service, IHotStuffClient? client, bool isReadiness) : IHealthCheck
 {
+    private bool IsReadObserver => ClientCapabilities.Of(client).Source is ObserverClient { Own.WhyUnreadable: null };
+
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         var (isRunning, readiness) = await service.LookAsync().WaitAsync(cancellationToken);
+        // A load balancer must keep sending it queries. That is most important while the validators are down.
+        if (isReadiness && readiness.Condition is ReplicaCondition.TooFewPeers or ReplicaCondition.Behind && IsReadObserver)
+            return HealthCheckResult.Degraded($"the observer's responses may be old: {readiness.Reason}");
         if (!(isReadiness ? readiness.IsReady : isRunning))
             return new HealthCheckResult(context.Registration.FailureStatus, isRunning ? readiness.Reason : "the replica is not running");
         return isReadiness && await WarnOfResponsesAsync().WaitAsync(cancellationToken) is { } warning

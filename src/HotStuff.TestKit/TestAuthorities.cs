@@ -52,6 +52,18 @@ public static class TestAuthorities
         return chain.As(Grant(default, authority, client, name, rights, scope, expiry, chain.Chain.Owners));
     }
 
+    /// <summary>
+    /// Returns a client of the same chain that acts like an observer's host: it reads as <see cref="ClientGrant.IsObserver"/>, and can
+    /// submit nothing.
+    /// </summary>
+    /// <param name="chain">Any client of the chain.</param>
+    /// <param name="name">The name of the observer's organization.</param>
+    public static InMemoryClient AsObserver(this InMemoryClient chain, string name = "auditor")
+    {
+        ArgumentNullException.ThrowIfNull(chain);
+        return chain.As(ClientGrant.OfObserver(name));
+    }
+
     internal static string PublicKeyOf(string authority, int replacements)
     {
         using var key = KeyOf(authority, replacements);

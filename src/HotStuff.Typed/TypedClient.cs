@@ -19,7 +19,7 @@ public sealed class TypedClient
     private readonly IHotStuffClient _client;
     private readonly TimeProvider _clock;
     private readonly Submitter _submitter;
-    private readonly ConcurrentDictionary<Type, (ReadWindow Queries, ReadWindow OrderedReads)> _windows = new();
+    private readonly ConcurrentDictionary<Type, (ReadWindow Queries, ReadWindow OrderedReads, ReadWindow OwnQueries)> _windows = new();
     private readonly Func<string?>? _namedUser;
 
     /// <summary>
@@ -52,6 +52,9 @@ public sealed class TypedClient
     } = DefaultPatience;
 
     internal IHotStuffClient Client => _client;
+
+    /// <summary>Whether all queries go to the host's own replica, and nothing can be ordered.</summary>
+    private bool IsObserver => ClientCapabilities.Of(_client).Observer is not null;
 
     /// <summary>The users of this client's host. A client without a host sends each request as it is.</summary>
     internal IEndUsers? Users { get; init; }
@@ -95,12 +98,15 @@ public sealed class TypedClient
     /// <summary>Performs a linearizable read: the query sees every command that completed before it.</summary>
     /// <remarks>
     /// It usually takes one round trip and no block. It is ordered like a command if it uses <c>Now</c>, if a timer is due, or if the
-    /// replicas do not agree. Under a history quota, it first waits for the hosts to run a due timer.
+    /// replicas do not agree. Under a history quota, it first waits for the hosts to run a due timer. An observer's host cannot read
+    /// linearizably, and gets the response of <see cref="QueryOwnReplicaAsync"/>.
     /// </remarks>
     public async Task<TAnswer> ReadAsync<TAnswer>(IQuery<TAnswer> query, CancellationToken cancellationToken = default)
     {
         await CallerContext.LeaveAsync();
         ArgumentNullException.ThrowIfNull(query);
+        if (IsObserver)
+            return (await QueryOwnReplicaAsync(query, cancellationToken)).Answer;
         using var span = RequestSpan.Start("read", query);
         try
         {
@@ -123,11 +129,17 @@ public sealed class TypedClient
     }
 
     /// <summary>Reads like <see cref="ReadAsync"/>, and also returns the position of the last change that the response reflects.</summary>
-    /// <remarks>It is always ordered like a command, and needs the right to read the change feed.</remarks>
+    /// <remarks>It is ordered like a command, except on an observer's host. It needs the right to read the change feed.</remarks>
     public async Task<(TAnswer Answer, ChangePosition LastChange)> ReadWithNumberAsync<TAnswer>(
         IQuery<TAnswer> query, CancellationToken cancellationToken = default)
     {
         await CallerContext.LeaveAsync();
+        if (IsObserver)
+        {
+            var own = await QueryOwnReplicaAsync(query, cancellationToken);
+            return (own.Answer, (await ChangeReader.AfterBlockAsync(_client, new Height(own.Height), cancellationToken)).Position);
+        }
+
         var capabilities = ClientCapabilities.Of(_client);
         var start = capabilities.Runtime.Time.GetTimestamp();
         for (var pause = Pauses.First; ; pause = Pauses.After(pause))
@@ -163,7 +175,8 @@ public sealed class TypedClient
         await CallerContext.LeaveAsync();
         ArgumentOutOfRangeException.ThrowIfNegative(number);
         // A query sees this client's commands. Without one, replicas that are behind could deny the change.
-        await TickAsync(cancellationToken);
+        if (!IsObserver)
+            await TickAsync(cancellationToken);
         return number > 0 && _client.History != 0
             ? throw ChangesGoneException.Ambiguous(number)
             : await FindChangeAsync(number, cancellationToken);
@@ -186,6 +199,8 @@ public sealed class TypedClient
     {
         await CallerContext.LeaveAsync();
         ArgumentNullException.ThrowIfNull(query);
+        if (IsObserver)
+            return (await QueryOwnReplicaAsync(query, cancellationToken)).Answer;
         using var span = RequestSpan.Start("query", query);
         try
         {
@@ -208,6 +223,51 @@ public sealed class TypedClient
         }
     }
 
+    /// <summary>
+    /// Queries the replica in this host, without the network, and says how recent the response is. It works while all other replicas are
+    /// down, but only this replica vouches for the response, which may miss any command, even this client's own.
+    /// </summary>
+    /// <remarks>On an observer, the caller is the observer, and needs no grant. On a validator, it is the host's client.</remarks>
+    /// <exception cref="InvalidOperationException">The client is not that of a host with a replica.</exception>
+    public async Task<WithRecency<TAnswer>> QueryOwnReplicaAsync<TAnswer>(
+        IQuery<TAnswer> query, CancellationToken cancellationToken = default)
+    {
+        await CallerContext.LeaveAsync();
+        ArgumentNullException.ThrowIfNull(query);
+        var capabilities = ClientCapabilities.Of(_client);
+        var ask = capabilities.QueryOwnReplica ?? throw new InvalidOperationException(
+            "this client has no replica of its own: use the client that AddTypedReplica adds, without HotStuffClient:GenesisFile");
+        using var span = RequestSpan.Start("query", query);
+        try
+        {
+            return await ForUserAsync(query, AskAsync);
+        }
+        catch (Exception exception) when (span.Fail(exception))
+        {
+            throw;
+        }
+
+        async Task<WithRecency<TAnswer>> AskAsync(IQuery<TAnswer> named)
+        {
+            var (bytes, window, time) = (BytesOf(named), WindowsOf(named).OwnQueries, capabilities.Runtime.Time);
+            var start = time.GetTimestamp();
+            for (var pause = Pauses.First; ; pause = Pauses.After(pause))
+            {
+                var own = await window.RunAsync(() => ask(bytes, cancellationToken), DefaultPatience, cancellationToken);
+                if (own.Result.Span is not [(byte)AnswerKind.Migrating])
+                {
+                    var answer = TypedJson.ReadLeniently<TAnswer>(Responses.BodyOf(own.Result, named, _client).Span);
+                    return new WithRecency<TAnswer>(answer, own.Height.Number, own.Time, own.IsFollowing);
+                }
+
+                // The validators' hosts add the blocks that a migration needs.
+                if (time.GetElapsedTime(start) + pause >= Patience)
+                    throw Responses.Migrating();
+                await Task.Delay(pause, time, cancellationToken);
+            }
+        }
+    }
+
     /// <summary>Reads the current members as the rules see them: the owners that have an authority, sorted by name.</summary>
     /// <remarks>The read is linearizable, and needs the read right. The list is empty on chains without authorities.</remarks>
     public async Task<IReadOnlyList<ChainOwner>> GetOwnersAsync(CancellationToken cancellationToken = default)
@@ -216,7 +276,8 @@ public sealed class TypedClient
         if (await _client.TryQueryLatestAsync(OwnersQuery.Request, cancellationToken) is { } latest)
             return OwnersQuery.Read(latest.Result.Span);
         // A query sees this client's commands. Without one, a faulty replica and a slow one could agree on the owners of an old epoch.
-        await TickAsync(cancellationToken);
+        if (!IsObserver)
+            await TickAsync(cancellationToken);
         return OwnersQuery.Read((await _client.QueryAsync(OwnersQuery.Request, cancellationToken)).Result.Span);
     }
 
@@ -358,11 +419,12 @@ public sealed class TypedClient
             : (TypedJson.ReadLeniently<TAnswer>(body.Span[8..]), BinaryPrimitives.ReadInt64BigEndian(body.Span), receipt);
     }
 
-    private (ReadWindow Queries, ReadWindow OrderedReads) WindowsOf(object query) => _windows.GetOrAdd(
+    private (ReadWindow Queries, ReadWindow OrderedReads, ReadWindow OwnQueries) WindowsOf(object query) => _windows.GetOrAdd(
         query.GetType(),
         static (_, runtime) => (
             new ReadWindow(ReadWindow.MinOfQueries, int.MaxValue, runtime.Time, runtime),
-            new ReadWindow(ReadWindow.MinOfOrderedReads, ReadWindow.MaxOfOrderedReads, runtime.Time, runtime)),
+            new ReadWindow(ReadWindow.MinOfOrderedReads, ReadWindow.MaxOfOrderedReads, runtime.Time, runtime),
+            new ReadWindow(ReadWindow.OwnQueries, ReadWindow.OwnQueries, runtime.Time, runtime)),
         ClientCapabilities.Of(_client).Runtime);
 
     private byte[] BytesOf(object query) => [(byte)RequestKind.Query, .. Calls.Of(query, _client)];

@@ -31,6 +31,19 @@ internal static class Failures
         return new(ClientFailure.Denied, $"denied: {denial}") { MayHaveRun = mayRun, Denial = denial };
     }
 
+    public static HotStuffClientException Denied(string reason) => Denied(Encoding.UTF8.GetBytes(reason));
+
+    public static HotStuffClientException OnlyObserves() =>
+        Denied("an observer only reads its own replica: send commands to a member's host, and get receipts and proofs there");
+
+    public static HotStuffClientException Unavailable(string problem) => new(ClientFailure.ReplicaUnavailable, problem);
+
+    public static HotStuffClientException TooManyOwnQueries(int limit) =>
+        new(ClientFailure.Overloaded, $"too many concurrent queries of this host (limit {limit})") { MayHaveRun = false };
+
+    public static HotStuffClientException OwnQuery() =>
+        new(ClientFailure.QueryFailed, "the query failed in this host's replica: see its log");
+
     public static HotStuffClientException OfWaiting(ClientFailure reason) => new(reason, reason switch
     {
         ClientFailure.TimedOut => "the command timed out while it waited for earlier commands or for replicas, and was not sent",

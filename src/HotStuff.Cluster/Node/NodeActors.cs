@@ -23,6 +23,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     private readonly ExecutedHeight _executed = new();
     private readonly ServedCheckpoints _served = new(opened.Runtime.Time) { Observers = () => opened.Epochs.Now.Observers };
     private IActorRef _watch = ActorRefs.Nobody;
+    private IActorRef _executor = ActorRefs.Nobody;
     private CommandTraces? _traces;
     private HangFiles? _hangFiles;
     private IStateBackend? _backend;
@@ -92,6 +93,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         var archive = StartArchive();
         var snapshots = StartSnapshots(current, backend, peers, archive);
         var (executor, executorWatch) = StartExecutor(state, backend, opened.Environment.BuildOf(stateMachine), gateway, snapshots);
+        _executor = executor;
         Inspected = new InspectedReplica(executor, state.Inspector, _store, Time);
         var proofs = StartProofs(current, backend, stateMachine);
         gateway.Tell(new GatewayActor.ExecutorReady(executor, proofs));
@@ -144,6 +146,9 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         Backups = StartWatched("backups", BackupServerActor.Props(served, Checksums.Stored!, _epochs.Known.LimitsIn, _served, LastBackup));
         Feed = StartWatched("feed", FeedActor.Props(ClusterFeed, Consensus));
     }
+
+    /// <summary>Call it after <see cref="Start"/>.</summary>
+    public OwnReplica OpenToHost(NodeObserver node) => new(_executor, _epochs.Known, _executed, Checksums, node, Time);
 
     public ValueTask StopAsync() => new(opened.Environment.StopSystemAsync(_system));
 

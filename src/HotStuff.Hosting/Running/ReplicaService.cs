@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using HotStuff.Client;
 using HotStuff.StateMachine;
 using HotStuff.Storage;
 using HotStuff.Typed;
@@ -25,6 +26,7 @@ internal sealed class ReplicaService(
     private static readonly TimeSpan MinStopTime = TimeSpan.FromSeconds(8);
 
     private readonly ILogger _log = loggers.CreateLogger(HostedReplica.LogCategory);
+    private readonly TaskCompletionSource<IOwnReplica> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private PosixSignalRegistration? _hangup;
     private ReplicaIdentity? _identity;
     private HostedReplica? _replica;
@@ -35,6 +37,9 @@ internal sealed class ReplicaService(
 
     /// <summary>Null before startup.</summary>
     public HostedReplica? Replica => _replica;
+
+    /// <summary>Completes when the host can query its replica.</summary>
+    public Task<IOwnReplica> Started => _started.Task;
 
     /// <summary>False in a test cluster, whose replicas must neither end the process nor set its exit code.</summary>
     public bool OwnsProcess { get; set; } = true;
@@ -113,6 +118,7 @@ internal sealed class ReplicaService(
         }
 
         _observer = new NodeObserver(_replica.Node, TimeProvider.System);
+        _started.TrySetResult(_replica.Node.OpenToHost(_observer));
         _metrics = new ReplicaMetrics(_replica, _observer);
         _ = StopHostWithReplicaAsync(_replica.Node);
     }

@@ -226,9 +226,15 @@ internal sealed partial class ReplicatedState
     }
 
     /// <summary>Answers a query if the client has the rights. Returns null, or the reason for denial.</summary>
-    public string? Query(ClientId client, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
+    public string? Query(ClientId client, ReadOnlySpan<byte> query, IBufferWriter<byte> result) => QueryAs(GrantOf(client), query, result);
+
+    /// <summary>A session's grant, which may be invalid by now; null if it has none.</summary>
+    internal ClientGrant? GrantOf(ClientId client) => _clients.GrantOf(client);
+
+    /// <summary>Answers a query if the grant allows it. Returns null, or the reason for denial.</summary>
+    internal string? QueryAs(ClientGrant? grant, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
     {
-        if (WhyNotQuery(client, query, out var grant) is { } denial)
+        if (WhyNotQuery(grant, query) is { } denial)
             return denial;
         var context = Rules.ForQuery(grant);
         _machine.Query(context, query, result);
@@ -237,8 +243,8 @@ internal sealed partial class ReplicatedState
     }
 
     /// <summary>Marks a client's query as running. The caller then asks the <see cref="Guard"/> whether it is banned.</summary>
-    internal RunningRequest.Scope BeginQuery(ClientId client, ReadOnlySpan<byte> query) =>
-        Guard.Begin(CallKind.Query, Height, _clients.GrantOf(client), query);
+    internal RunningRequest.Scope BeginQuery(ClientGrant? grant, ReadOnlySpan<byte> query) =>
+        Guard.Begin(CallKind.Query, Height, grant, query);
 
     /// <summary>Answers <see cref="RightsCommand.CheckGrant"/>; null for the queries of the state machine.</summary>
     internal byte[]? TryCheckGrant(ReadOnlySpan<byte> query) =>
@@ -246,11 +252,7 @@ internal sealed partial class ReplicatedState
             ? RightsCommand.Verdict(access.WhyNot(grant, Now))
             : null;
 
-    internal string? WhyNotQuery(ClientId client, ReadOnlySpan<byte> query, out ClientGrant? grant)
-    {
-        grant = _clients.GrantOf(client);
-        return _clients.Access?.WhyNotQuery(grant, Now, _machine, query);
-    }
+    internal string? WhyNotQuery(ClientGrant? grant, ReadOnlySpan<byte> query) => _clients.Access?.WhyNotQuery(grant, Now, _machine, query);
 
     internal IChangeFeed? Feed => _machine as IChangeFeed;
 
@@ -272,10 +274,10 @@ internal sealed partial class ReplicatedState
     }
 
     /// <summary>Tells the <see cref="Inspector"/> how a client's query ended.</summary>
-    internal void NoteQuery(ClientId client, ReadOnlySpan<byte> query, string? denial, ReadOnlySpan<byte> result)
+    internal void NoteQuery(ClientId client, ClientGrant? grant, ReadOnlySpan<byte> query, string? denial, ReadOnlySpan<byte> result)
     {
         if ((denial is null ? Inspector.Machine.RefusalIn(result) : RefusalReason.Denied(denial)) is { } reason)
-            Inspector.NoteQuery(ContextOf(client), query, reason);
+            Inspector.NoteQuery(ContextOf(client) with { Grant = grant }, query, reason);
     }
 
     /// <summary>

@@ -88,7 +88,7 @@ internal sealed class ClientAccess(ChainId chain, SignatureCheck verify)
             : null);
 
     public string? WhyNotQuery(ClientGrant? grant, DateTimeOffset? now, IStateMachine machine, ReadOnlySpan<byte> query) =>
-        WhyNot(grant, now) ?? machine.WhyDenied(grant!, query, isQuery: true);
+        (grant is { IsObserver: true } ? null : WhyNot(grant, now)) ?? machine.WhyDenied(grant!, query, isQuery: true);
 
     /// <summary>
     /// Writes the keys that are revoked for all authorities. With separate authorities, the number of authorities that have revoked keys

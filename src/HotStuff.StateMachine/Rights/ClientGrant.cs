@@ -43,6 +43,17 @@ public sealed record ClientGrant
     [JsonIgnore]
     public string OwnerName { get => field ?? Owner; private init; }
 
+    /// <summary>
+    /// Whether the caller is an observer that reads its own replica. Only queries and the change feed have such a caller. No grant of an
+    /// authority can set this, whatever its name.
+    /// </summary>
+    /// <remarks>
+    /// <see cref="Owner"/>, <see cref="OwnerName"/> and <see cref="Name"/> are then <c>observer:</c> and a name, which is no member's id or
+    /// name. That holds for a member's own observer too.
+    /// </remarks>
+    [JsonIgnore]
+    public bool IsObserver { get; private init; }
+
     /// <summary>The client's name. Any authority can issue any name, so it identifies a client only with <see cref="Owner"/>.</summary>
     public required string Name { get; init; }
 
@@ -120,6 +131,16 @@ public sealed record ClientGrant
         return TryDecode(encoded) ?? throw new ArgumentException($"No grant has the rights {rights} until {expiry:O}.", nameof(rights));
     }
 
+    /// <summary>The caller of an observer's own queries. It has no keys and no signature, so it is invalid anywhere else.</summary>
+    internal static ClientGrant OfObserver(string name)
+    {
+        Span<byte> noKey = stackalloc byte[BatchProof.KeySize];
+        var unsigned = Create(
+            default, noKey, noKey, $"observer:{name}", ClientRights.Read, scope: "", DateTimeOffset.MaxValue,
+            _ => new Signature(new byte[BatchProof.SignatureSize]));
+        return unsigned with { IsObserver = true, Owner = unsigned.Name };
+    }
+
     /// <summary>Decodes untrusted bytes without verifying the signature; null if malformed.</summary>
     public static ClientGrant? TryDecode(ReadOnlyMemory<byte> encoded)
     {
@@ -157,6 +178,8 @@ public sealed record ClientGrant
     /// <summary>This grant with the <see cref="Owner"/> that an epoch gives its authority.</summary>
     internal ClientGrant BoundTo(EpochOwners owners)
     {
+        if (IsObserver)
+            return this with { EpochOwners = owners };
         var (id, name) = owners.Of(AuthorityKey);
         return this with { Owner = id, OwnerName = name, OwnerBytes = Convert.FromHexString(id), EpochOwners = owners };
     }

@@ -31,7 +31,8 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
         }
 
         // A query sees this client's commands. Without one, a faulty replica could pass off any old height as the current one.
-        await client.SubmitAsync(Envelope.Tick, cancellation);
+        if (ClientCapabilities.Of(client).Observer is null)
+            await client.SubmitAsync(Envelope.Tick, cancellation);
         var height = (await client.QueryAsync(new PageRequest(long.MaxValue, 0, 0).Write(), cancellation)).Height;
         return await AfterBlockAsync(client, height, cancellation);
     }
@@ -165,7 +166,10 @@ internal sealed class ChangeReader(IHotStuffClient client, PageRequest next)
         if (answer.Span is not [(byte)AnswerKind.NoSuchChange])
             return answer;
         // The replicas that responded may only be behind. Those that have executed a new command are not.
+        var again = (request with { UpTo = 0 }).Write();
+        if (ClientCapabilities.Of(client).Observer is { } observer)
+            return (await client.QueryAsync(again, await observer.ValidatorsHeight(cancellation), cancellation)).Result;
         await client.SubmitAsync(Envelope.Tick, cancellation);
-        return (await client.QueryAsync((request with { UpTo = 0 }).Write(), cancellation)).Result;
+        return (await client.QueryAsync(again, cancellation)).Result;
     }
 }

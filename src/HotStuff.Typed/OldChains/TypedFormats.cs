@@ -40,7 +40,7 @@ internal sealed class TypedFormats(MachineState state, IServiceRules rules)
     /// <summary>False in epochs of format 1.</summary>
     public static bool HasRowsInFeed(in QueryContext context) => context.SeparatesAuthorities;
 
-    /// <summary>In epochs of format 1, the rules do not see the caller of a query that is not ordered.</summary>
+    /// <summary>In epochs of format 1, the rules do not see the caller of a query that is not ordered, unless it is an observer.</summary>
     public static ClientGrant? CallerOf(in QueryContext context, RequestKind kind) =>
-        context.SeparatesAuthorities || kind == RequestKind.Changes ? context.Grant : null;
+        context.SeparatesAuthorities || kind == RequestKind.Changes || context.Grant is { IsObserver: true } ? context.Grant : null;
 }

@@ -16,6 +16,9 @@ internal sealed class ReadWindow(int minWindow, int maxWindow, TimeProvider time
     /// <summary>A replica stops reading a connection with a backlog of queries, so this client's commands would wait behind it.</summary>
     public const int MinOfQueries = 8;
 
+    /// <summary>The host's own replica is no round trip away, so a larger window would only fill its queue.</summary>
+    public const int OwnQueries = 16;
+
     // While the earlier reads are being answered, a read may wait for this many times its patience.
     private const int PatiencesInQueue = 4;
 

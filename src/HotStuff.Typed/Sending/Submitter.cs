@@ -21,7 +21,7 @@ internal sealed class Submitter(IHotStuffClient client)
 
     public static bool IsTransient(HotStuffClientException failure) => !failure.ResultsDiffer && failure.Reason
         is ClientFailure.TimedOut or ClientFailure.Overloaded or ClientFailure.NoQuorumReachable or ClientFailure.SessionExpired
-        or ClientFailure.Rejected;
+        or ClientFailure.Rejected or ClientFailure.ReplicaUnavailable;
 
     public long DeadlineAfter(DateTimeOffset now, TimeSpan patience) =>
         Math.Max((now + patience).ToUnixTimeMilliseconds(), Volatile.Read(ref _chainTime) + (long)patience.TotalMilliseconds);
@@ -153,8 +153,8 @@ internal sealed class Submitter(IHotStuffClient client)
     /// <summary>
     /// Only the state machine knows whether an earlier call had the same request id. Such a call may have run under a grant or a size limit
     /// that no longer applies. So a rejection outside the state machine does not show that the command never ran, unless no epoch allowed
-    /// the command's size.
+    /// the command's size, or the caller is an observer.
     /// </summary>
     private bool MayHaveRunInEarlierCall(byte[] command) => command[0] == (byte)RequestKind.NamedCommand
-        && command.Length <= ClientCapabilities.Of(client).MaxCommandBytesEver();
+        && ClientCapabilities.Of(client) is { Observer: null } capabilities && command.Length <= capabilities.MaxCommandBytesEver();
 }

@@ -100,6 +100,8 @@ public sealed class CallerContextTests : IDisposable
         await CallAsync(type, () => client.ReadWithNumberAsync(balance, Token));
         await CallAsync(type, () => client.ReadWithReceiptAsync(balance, Token));
         await CallAsync(type, () => client.QueryAsync(balance, Token));
+        var own = new TypedClient(new InMemoryClient(new Traced.Shipments()));
+        await CallAsync(type, () => own.QueryOwnReplicaAsync(new Traced.TraceItem("a"), Token));
         await CallAsync(type, () => client.TickAsync(Token));
         await CallAsync(type, () => client.GetOwnersAsync(Token));
         await CallAsync(type, () => FirstOf(client.ChangesAsync(default, Token)));

@@ -84,11 +84,12 @@ internal sealed class ChangePusher(
     {
         try
         {
-            using var mark = state.BeginQuery(subscriber.Client, subscriber.Topic.Span);
+            var grant = state.GrantOf(subscriber.Client);
+            using var mark = state.BeginQuery(grant, subscriber.Topic.Span);
             if (state.Guard.IsBanned)
                 return null;
             // A grant can expire or be revoked at any block.
-            if (state.Feed is not { } feed || state.WhyNotQuery(subscriber.Client, subscriber.Topic.Span, out var grant) is not null)
+            if (state.Feed is not { } feed || state.WhyNotQuery(grant, subscriber.Topic.Span) is not null)
                 return null;
             if (grant is not null && feed.FiltersFor(grant))
                 return Read(feed, subscriber, grant);

@@ -132,6 +132,9 @@ internal sealed class ExecutorActor : UntypedActor, IWithTimers
                 _queries.Ask(ask, Sender);
                 WatchQueries();
                 break;
+            case OwnQuery own:
+                _queries.Ask(own);
+                break;
             case Subscriber subscriber:
                 _pusher.Add(subscriber);
                 WatchQueries();

@@ -67,6 +67,10 @@ internal sealed class QueryScheduler(
     /// <summary>Schedules an operator's view like a query. All operators together count as one client.</summary>
     public void Inspect(Inspect inspect, IActorRef asker) => Schedule(typeof(Inspect), () => asker.Tell(inspect.ReplyFrom(state)));
 
+    /// <summary>Schedules a query of the node's own host. Each type counts as a client, so a slow one delays others little.</summary>
+    public void Ask(OwnQuery own) =>
+        Schedule((typeof(OwnQuery), Checksum.Append(0, state.Inspector.Machine.TextOf(own.Query.Span).Name)), () => own.Run(state, this));
+
     /// <summary>Runs a read of the state in the client's fair turn.</summary>
     public void Schedule(object client, Action read)
     {
@@ -124,7 +128,9 @@ internal sealed class QueryScheduler(
             Schedule(ask.Asker, () => Reply(ask, asker, Answer(ask), _ready.HasItemsOf(ask.Asker)));
     }
 
-    public (ReadOnlyMemory<byte> Result, QueryOutcome Outcome) Answer(ExecutorActor.Ask ask)
+    public (ReadOnlyMemory<byte> Result, QueryOutcome Outcome) Answer(ExecutorActor.Ask ask) => Answer(ask, state.GrantOf(ask.Client));
+
+    public (ReadOnlyMemory<byte> Result, QueryOutcome Outcome) Answer(ExecutorActor.Ask ask, ClientGrant? grant)
     {
         if (state.TryCheckGrant(ask.Query.Span) is { } verdict)
             return (verdict, QueryOutcome.Answered);
@@ -135,14 +141,14 @@ internal sealed class QueryScheduler(
         byte[] result;
         try
         {
-            using var mark = state.BeginQuery(ask.Client, ask.Query.Span);
+            using var mark = state.BeginQuery(grant, ask.Query.Span);
             if (state.Guard.IsBanned)
             {
                 state.Guard.Reject(ask.Query.Span, _answer);
             }
             else if (ask.LatestDigest is null)
             {
-                denial = state.Query(ask.Client, ask.Query.Span, _answer);
+                denial = state.QueryAs(grant, ask.Query.Span, _answer);
             }
             else if (!state.TryQueryLatest(ask.Client, ask.Query.Span, _answer, ask.ArrivedAt))
             {
@@ -162,7 +168,7 @@ internal sealed class QueryScheduler(
             return (default, QueryOutcome.Failed);
         }
 
-        state.NoteQuery(ask.Client, ask.Query.Span, denial, _answer.WrittenSpan);
+        state.NoteQuery(ask.Client, grant, ask.Query.Span, denial, _answer.WrittenSpan);
         Count(ask, began, denial is null ? null : RequestOutcome.Denied);
         return (result, denial is null ? QueryOutcome.Answered : QueryOutcome.Denied);
     }

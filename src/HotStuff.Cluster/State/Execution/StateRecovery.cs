@@ -19,7 +19,7 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     private Height _needed;
 
     /// <summary>Whether the state is missing. Nothing can be executed then.</summary>
-    public bool IsMissing { get; private set; }
+    public bool IsMissing { get => setup.Height.IsStateMissing; private set => setup.Height.IsStateMissing = value; }
 
     /// <summary>Restores the state at start-up from its database or the newest snapshot, then replays the blocks up to a height.</summary>
     /// <exception cref="StoreException">The state is missing and there are no peers, or the replay differs.</exception>
