@@ -1,5 +1,7 @@
 using System.Diagnostics;
+using System.Net;
 using System.Net.Http.Json;
+using System.Text.Json.Nodes;
 using HotStuff.Crypto;
 
 namespace HotStuff.Samples.Tests;
@@ -59,14 +61,71 @@ public sealed class SeveralOwnersTests : IDisposable
         var program = Path.Combine(Checkout.OutputOf("samples/Auctions"), "Auctions.dll");
         await FoundAsync("bls-multi", ["--program", program], "--program", "/opt/auctions/Auctions");
         var hosts = Founders.Select(owner => Start(owner, "dotnet", program, "--urls", "http://127.0.0.1:0")).ToList();
-        var lines = await Task.WhenAll(hosts.Select(host => host.LineWithAsync("Now listening on: ")));
-        using var http = new HttpClient { BaseAddress = new Uri(lines[0].Split(' ')[^1]) };
-        http.DefaultRequestHeaders.Authorization = new("Bearer", (await File.ReadAllTextAsync(_directory.File("alpha/production/127.0.0.1/node/api.token"))).Trim());
+        await Task.WhenAll(hosts[1..].Select(host => host.LineWithAsync("Now listening on: ")));
+        using var http = await ApiOfAsync("alpha", hosts[0]);
 
         using var response = await http.PostAsJsonAsync("/lots", new { item = "vase", leastCents = 100, seconds = 600 });
 
         Assert.True(response.IsSuccessStatusCode, await response.Content.ReadAsStringAsync());
         Assert.Equal(0, (await hosts[0].InterruptAsync()).ExitCode);
+    }
+
+    [Fact]
+    public async Task A_regulators_program_reads_its_observer_without_a_grant_after_all_nodes_were_killed()
+    {
+        var program = Path.Combine(Checkout.OutputOf("samples/Auctions"), "Auctions.dll");
+        await FoundAsync("ed25519", ["--program", program], "--program", "/opt/auctions/Auctions");
+        var hosts = Founders.Select(owner => Start(owner, "dotnet", program, "--urls", "http://127.0.0.1:0")).ToList();
+        using var alpha = await ApiOfAsync("alpha", hosts[0]);
+        var lot = new { item = "vase", leastCents = 100, seconds = 600 };
+        using var opened = await alpha.PostAsJsonAsync("/lots", lot);
+        var path = $"/lots/{(await opened.Content.ReadFromJsonAsync<JsonNode>())!["id"]}";
+        await AdmitObserverAsync("regulator");
+        using (var first = await ApiOfAsync("regulator", StartObserver()))
+            Assert.Contains("vase", await first.GetStringAsync(path), StringComparison.Ordinal);
+
+        foreach (var process in _processes)
+            process.Dispose();
+        _processes.Clear();
+        using var regulator = await ApiOfAsync("regulator", StartObserver());
+        using var read = await regulator.GetAsync(path);
+        using var sent = await regulator.PostAsJsonAsync("/lots", lot);
+
+        Assert.Contains("vase", await read.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Equal(["false"], read.Headers.GetValues("HotStuff-Following"));
+        Assert.Equal(HttpStatusCode.Forbidden, sent.StatusCode);
+        Assert.Equal("Degraded", await regulator.GetStringAsync("/health"));
+
+        SampleProcess StartObserver()
+        {
+            _processes.Add(new("dotnet", _directory.File("regulator/production/127.0.0.1/node"), program, "--urls", "http://127.0.0.1:0"));
+            return _processes[^1];
+        }
+    }
+
+    private async Task<HttpClient> ApiOfAsync(string owner, SampleProcess host)
+    {
+        var http = new HttpClient { BaseAddress = new Uri((await host.LineWithAsync("Now listening on: ")).Split(' ')[^1]) };
+        var token = await File.ReadAllTextAsync(_directory.File($"{owner}/production/127.0.0.1/node/api.token"));
+        http.DefaultRequestHeaders.Authorization = new("Bearer", token.Trim());
+        return http;
+    }
+
+    /// <summary>Follows docs/deploy/members.md, "Admit an observer".</summary>
+    private async Task AdmitObserverAsync(string name)
+    {
+        await CreateAsync(name, "ed25519");
+        Send($"{name}.member.json", name, "alpha");
+        await RunAsync("alpha", "epoch", "draft", "--genesis", "genesis.json", "--add-member", $"{name}.member.json", "--as-observers");
+        foreach (var (replica, owner) in Founders[..3].Index())
+            await RunAsync(owner, "epoch", "approve", "--yes", _directory.File("alpha/epoch-1.json"), "--key", $"replica-{replica}.key");
+        await RunAsync("alpha", "epoch", "submit", "epoch-1.json", "--genesis", "genesis.json");
+        Send("genesis.json", "alpha", name);
+        Send("epoch-1.json", "alpha", name);
+        var digest = ValueOf("digest", await RunAsync(name, "member", "check", "epoch-1.json"));
+        await RunAsync(
+            name, "provision", "--genesis", "genesis.json", "--key", "replica-4.key", "--epoch", "epoch-1.json", "--fingerprint", digest,
+            "--program", "/opt/auctions/Auctions");
     }
 
     private async Task FoundAsync(string signatures, string[] machine, params string[] options)

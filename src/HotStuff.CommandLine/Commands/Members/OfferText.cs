@@ -13,6 +13,15 @@ internal sealed class OfferText(ChainOffer offer, Member reader, ReplicaId own)
 
     private IEnumerable<string> Terms()
     {
+        // An observer approves nothing. It only has to recognize the chain.
+        if (IsObserver)
+        {
+            foreach (var term in PlainTerms.Of(offer.Terms).Where(term => term.Key is "chain" or "chainId" or "epoch" or "stateMachine"))
+                yield return $"  {term.Name}: {term.Value}";
+            yield return $"  validators: {_names.Labels(offer.Terms.Validators.Select(validator => validator.Replica))}";
+            yield break;
+        }
+
         foreach (var term in PlainTerms.Of(offer.Terms))
         {
             if (term is { Key: "validators.host", Replica: { } replica } && OwnerOf(replica) is { } owner)
@@ -48,7 +57,7 @@ internal sealed class OfferText(ChainOffer offer, Member reader, ReplicaId own)
             yield break;
         }
 
-        if (reader.Authority is null || !authorities.Keys.Contains(reader.Authority))
+        if (!IsObserver && (reader.Authority is null || !authorities.Keys.Contains(reader.Authority)))
             yield return "you have no authority, so your clients depend on grants from others";
         // Without a list of owners, an epoch file does not say whose the other authorities are.
         foreach (var key in authorities.Keys.Where(key => _names.All.Count > 0 && HolderOf(key) is null))

@@ -28,6 +28,8 @@ public sealed class ObservingMemberTests : IDisposable
         Assert.False(joining.NeedsCeremony(first));
         var shown = new OfferText(ChainOffer.Load(file), audit, observed.Observers[0].Replica).Lines();
         Assert.Contains("your observer, which never votes: r4 on 127.0.0.1", shown);
+        Assert.InRange(shown.Count(line => !line.StartsWith("warning", StringComparison.Ordinal)), 2, 8);
+        Assert.DoesNotContain(shown, line => line.Contains("grants from others", StringComparison.Ordinal));
         Assert.Equal(first.Limits, observed.Limits);
         ReplicaKeyFile.Load(_owners.FileOf("audit", "replica-4.key"), observed).Dispose();
 
