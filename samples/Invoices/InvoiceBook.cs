@@ -1,95 +1,77 @@
+using HotStuff.PrivateValues;
 using HotStuff.Typed;
-using PrivateValues;
 
 namespace Invoices;
 
 // Commands and rows are public, so they have the amount, but only a commitment to the document.
-public sealed record SendInvoice(Guid Id, string Payer, long Cents, string Reference, string Commitment, DateTimeOffset EraseAt)
-    : ICommand<InvoiceStatus>;
+public sealed record SendInvoice(Guid Id, long Cents, string Reference, PrivateValue Document) : ICommand<Invoice>;
 public sealed record PayInvoice(string Sender, Guid Id) : ICommand<Invoice>;
 public sealed record DeclineInvoice(string Sender, Guid Id) : ICommand<Invoice>;
 public sealed record GetInvoice(string Sender, Guid Id) : IQuery<InvoiceStatus>;
 public sealed record ListUnpaid(string? Cursor = null) : IQuery<TablePage<Invoice>>;
 
-public sealed record Invoice(ValueKey Key, string Payer, long Cents, string Reference, bool IsPaid = false, bool IsDeclined = false);
-public sealed record InvoiceStatus(Invoice Invoice, ValueRow Document);
+public sealed record Invoice(Guid Id, string Payer, long Cents, string Reference, PrivateValue Document, InvoiceState State);
+public sealed record InvoiceStatus(Invoice Invoice, PrivateValueStatus Document);
 
-public enum InvoiceProblem { NotDelivered, AlreadyPaid }
+public enum InvoiceState { Unpaid, Paid, Declined }
+
+public enum InvoiceProblem { Invalid, NotFound, NotEntitled, IdInUse, NotDelivered, AlreadySettled }
 
 /// <summary>Members send each other invoices, whose documents only the sender and the payer hold.</summary>
-public sealed class InvoiceBook : ValueRules
+public sealed class InvoiceBook : TypedStateMachine
 {
     private static readonly TableIndex<string, Invoice> Unpaid =
-        new("unpaid", invoice => invoice.IsPaid || invoice.IsDeclined ? null : invoice.Payer);
-    private readonly Table<ValueKey, Invoice> _invoices = new("invoices", Unpaid);
+        new("unpaid", invoice => invoice.State == InvoiceState.Unpaid ? invoice.Payer : null);
+    private readonly Table<(string Sender, Guid Id), Invoice> _invoices = new("invoices", Unpaid);
+    private readonly PrivateValueTable _documents = new();
 
-    public override string StateMachineName => "invoices";
+    public override string StateMachineName => "invoice-book";
 
-    public override int LatestVersion => 2;
+    private string Member => Caller!.Owner;
 
-    public InvoiceStatus Apply(SendInvoice send)
+    public Invoice Apply(SendInvoice send)
     {
-        Refuse(send.Cents < 1 || send.Reference.Length > 100, ValueProblem.Invalid);
-        if (Settled(Member, send.Id) is { } settled)
-            return Repeat(send, settled);
-        var document = Register(send.Id, send.Commitment, [send.Payer], send.EraseAt);
-        var invoice = new Invoice(document.Key, document.Readers[0], send.Cents, send.Reference);
-        if (!_invoices.TryGetValue(invoice.Key, out var earlier))
-            return new InvoiceStatus(_invoices[invoice.Key] = invoice, document);
-        Refuse(earlier with { IsPaid = false } != invoice, ValueProblem.IdInUse);
-        return new InvoiceStatus(earlier, document);
+        // The replicas have checked that the caller has shared this document, with these readers.
+        Refuse(send.Document.Readers.Length != 1, InvoiceProblem.Invalid, "the document's only reader must be the payer");
+        Refuse(send.Cents < 1 || send.Reference.Length > 100, InvoiceProblem.Invalid);
+        var invoice = new Invoice(send.Id, send.Document.Readers[0], send.Cents, send.Reference, send.Document, InvoiceState.Unpaid);
+        if (!_invoices.TryGetValue((Member, send.Id), out var earlier))
+            return _invoices[(Member, send.Id)] = invoice;
+        Refuse(earlier with { State = InvoiceState.Unpaid } != invoice, InvoiceProblem.IdInUse);
+        return earlier;
     }
 
     public Invoice Apply(PayInvoice pay)
     {
-        if (Settled(pay.Sender, pay.Id) is { IsPaid: true } paid && paid.Payer == Member)
-            return paid;
         var (invoice, document) = Query(new GetInvoice(pay.Sender, pay.Id));
-        Refuse(invoice.Payer != Member, ValueProblem.NotEntitled);
         // A commitment does not prove that the payer has received the document.
-        Refuse(document.Undelivered.Contains(Member), InvoiceProblem.NotDelivered);
-        return _invoices[invoice.Key] = invoice with { IsPaid = true };
+        var isDelivered = !document.IsErased && document.Holders.Contains(invoice.Payer);
+        Refuse(invoice.State == InvoiceState.Unpaid && !isDelivered, InvoiceProblem.NotDelivered);
+        return Settle(invoice, InvoiceState.Paid);
     }
 
     public Invoice Apply(DeclineInvoice decline)
     {
-        if (Settled(decline.Sender, decline.Id) is { } settled && settled.Payer == Member)
-        {
-            // A sender that has left cannot erase its document, so the payer may give it up. The invoice stays paid.
-            Refuse(!settled.IsDeclined && FindChainOwner(decline.Sender) is not null, InvoiceProblem.AlreadyPaid);
-            if (IsReaderOf(settled.Key))
-                Decline(RowOf(settled.Key));
-            return settled;
-        }
-
-        var (invoice, document) = Query(new GetInvoice(decline.Sender, decline.Id));
-        Decline(document);
-        return _invoices[invoice.Key] = invoice with { IsDeclined = true };
+        var invoice = Settle(Query(new GetInvoice(decline.Sender, decline.Id)).Invoice, InvoiceState.Declined);
+        _documents.Erase(invoice.Document);
+        return invoice;
     }
 
     public InvoiceStatus Query(GetInvoice get)
     {
-        var document = RowOf(new ValueKey(IdOf(get.Sender), get.Id));
-        return new InvoiceStatus(_invoices[document.Key], document);
+        // A member that has left is known only by its id.
+        var sender = FindChainOwner(get.Sender)?.Id ?? get.Sender;
+        Refuse(!_invoices.TryGetValue((sender, get.Id), out var invoice), InvoiceProblem.NotFound);
+        Refuse(Member != sender && Member != invoice.Payer, InvoiceProblem.NotEntitled);
+        return new InvoiceStatus(invoice, _documents.StatusOf(invoice.Document));
     }
 
     public TablePage<Invoice> Query(ListUnpaid list) => _invoices.By(Unpaid).EqualTo(Member).ToPage(100, list.Cursor);
 
-    private string IdOf(string member) => FindChainOwner(member)?.Id ?? member;
-
-    // From version 2, paying and declining are final.
-    private Invoice? Settled(string sender, Guid id) =>
-        Version >= 2 && _invoices.TryGetValue(new ValueKey(IdOf(sender), id), out var invoice) && (invoice.IsPaid || invoice.IsDeclined)
-            ? invoice
-            : null;
-
-    // Register would miss a reader that has declined.
-    private InvoiceStatus Repeat(SendInvoice send, Invoice invoice)
+    private Invoice Settle(Invoice invoice, InvoiceState state)
     {
-        var document = RowOf(invoice.Key);
-        var first = new SendInvoice(send.Id, invoice.Payer, invoice.Cents, invoice.Reference, document.Commitment, document.EraseAt);
-        Refuse(document.IsErased, ValueProblem.Erased);
-        Refuse(send with { Payer = IdOf(send.Payer) } != first, ValueProblem.IdInUse);
-        return new InvoiceStatus(invoice, document);
+        Refuse(invoice.Payer != Member, InvoiceProblem.NotEntitled);
+        Refuse(invoice.State != InvoiceState.Unpaid && invoice.State != state, InvoiceProblem.AlreadySettled);
+        return _invoices[(invoice.Document.Sender, invoice.Id)] = invoice with { State = state };
     }
 }

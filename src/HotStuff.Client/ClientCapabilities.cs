@@ -35,6 +35,9 @@ public sealed class ClientCapabilities
     /// <summary>The number of the latest known salvage; 0 if there is none.</summary>
     internal Func<long> History { get; init; } = () => 0;
 
+    /// <summary>The hosts at which the validators of a member, given by its id, were last found.</summary>
+    internal Func<string, IReadOnlyList<string>> HostsOf { get; init; } = _ => [];
+
     internal SignedSessions Sessions => SignedSessions.Of(Limits());
 
     /// <summary>The highest limit of any epoch. No command larger than this has been executed, from any client.</summary>

@@ -46,6 +46,11 @@ public sealed class HotStuffClient : IHotStuffClient
         Epoch = () => _connection.Epochs.Latest.Epoch,
         History = () => _connection.EpochsUpTo(_connection.Links.Current.Epoch).All
             .LastOrDefault(epoch => epoch.Salvage is not null)?.Salvage?.Number ?? 0,
+        HostsOf = member =>
+        [
+            .. _connection.Links.Latest.All.Where(link => _connection.Epochs.Latest.Limits.Owners.Of(link.Replica)?.Id == member)
+                .Select(link => link.Target.Address.Host),
+        ],
         MaxCommandBytesEver = () => _connection.Epochs.All.Max(epoch => epoch.Limits.MaxCommandBytes),
         Member = _ => Task.FromResult(_credentials is null
             ? null

@@ -44,6 +44,7 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
         Limits = () => _client?.Capabilities.Limits() ?? options.Genesis.Limits,
         Epoch = () => _client?.Capabilities.Epoch() ?? default,
         History = () => _client?.Capabilities.History() ?? 0,
+        HostsOf = member => _client?.Capabilities.HostsOf(member) ?? [],
         MaxCommandBytesEver = () => _client?.Capabilities.MaxCommandBytesEver() ?? int.MaxValue,
         Member = cancellation => options.Credentials is null
             ? Task.FromResult<ClientMember?>(null)

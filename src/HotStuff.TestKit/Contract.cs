@@ -97,7 +97,9 @@ public static class Contract
         if (machine.MaxTableOperationsIn(version) is var budget and not OperationBudget.Unlimited)
             yield return $"limit of table operations: {Text(budget)}";
         var declared = machine.Declarations;
-        foreach (var handler in declared.Handlers.Where(handler => handler.Since <= version))
+        foreach (var (part, _) in declared.Parts.Where(one => one.Since <= version))
+            yield return part.Describe(version);
+        foreach (var handler in declared.OwnHandlersIn(version))
         {
             var kind = handler.IsQuery ? "query" : version >= handler.TimerOnlySince ? "timer" : "command";
             yield return $"{kind} {handler.Request.Name} -> {RecordTypes.NameOf(handler.Answer)}";

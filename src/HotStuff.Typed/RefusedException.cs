@@ -37,6 +37,9 @@ public sealed class RefusedException : HotStuffException
     /// <summary>The message that the rules passed to <c>Refuse</c>, if any. It may contain other users' text.</summary>
     public string? Detail { get; internal init; }
 
+    /// <summary>The status for a web API, if the code is not one of the service's own.</summary>
+    internal int? HttpStatus { get; init; }
+
     /// <summary>Whether another call with the same request identifier may still run.</summary>
     internal bool OtherCallMayRun { get; init; }
 

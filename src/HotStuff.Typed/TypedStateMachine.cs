@@ -82,6 +82,8 @@ public abstract class TypedStateMachine
 
     internal ChangeWriter Changes => _changes;
 
+    internal TimerQueue TimerQueue => _timers;
+
     internal DueWork Due => State.Due;
 
     /// <summary>Simulations lower it, so that their small tables take several blocks, fill them, and have changes in parts.</summary>
@@ -204,7 +206,9 @@ public abstract class TypedStateMachine
 
     IReadOnlyList<TableMigration> IServiceRules.MigrationsTo(int version) => MigrationsTo(version);
 
-    string? IServiceRules.WhyDenied(ClientGrant grant, object request) => WhyDenied(grant, request);
+    string? IServiceRules.WhyDenied(ClientGrant grant, object request) => request is IPartRequest ofPart
+        ? State.Format.WhyScopeIsDenied(grant) ?? WhyDenied(grant, ofPart.Purpose)
+        : WhyDenied(grant, request);
 
     ChangeFilter? IServiceRules.ChangeFilterFor(ClientGrant grant) => ChangeFilterFor(grant);
 
@@ -290,7 +294,7 @@ public abstract class TypedStateMachine
     /// <see cref="ClientGrant.Scope"/> is denied all commands and queries. An override decides what a scope allows.
     /// </summary>
     /// <param name="grant">The client's grant.</param>
-    /// <param name="request">A command, a query, or <see cref="ReadChanges"/>. Tables may be read.</param>
+    /// <param name="request">A command, a query, <see cref="ReadChanges"/>, or <c>UsePrivateValues</c>. Tables may be read.</param>
     protected virtual string? WhyDenied(ClientGrant grant, object request) =>
         request is ReadChanges ? null : State.Format.WhyScopeIsDenied(grant);
 

@@ -24,7 +24,7 @@ internal static class Problems
         where TCode : struct, Enum => exception switch
         {
             RefusedException refusal => CommandProblems.Of(
-                refusal.Kind switch
+                refusal.HttpStatus ?? refusal.Kind switch
                 {
                     RefusalKind.Refused when Enum.TryParse<TCode>(refusal.Code, out var code) => status(code),
                     RefusalKind.Refused => refusal.Code == RefusedException.StorageQuotaExceeded ? 507 : 409,

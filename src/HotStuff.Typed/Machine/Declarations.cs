@@ -29,10 +29,12 @@ internal sealed class Declarations
         }
 
         foreach (var method in machine.GetType().GetMethods(BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public))
-            AddMethod(method);
+            AddMethod(method, partRules: null, since: 1);
         var types = RecordTypes.Within(RootsIn(TypedJson.Latest), TypedJson.Latest);
         if (types.Select(type => RecordTypes.Problem(type, machine.LatestVersion)).FirstText() is { } problem)
             throw Mistake(problem);
+        if (types.Select(MissingPart).FirstText() is { } missing)
+            throw Mistake(missing);
         if (ResponseRetention.ProblemOf(machine) is { } retention)
             throw Mistake(retention);
     }
@@ -41,16 +43,22 @@ internal sealed class Declarations
 
     public List<(ITable Table, int Since)> Tables { get; } = [];
 
+    public List<(IMachinePart Part, int Since)> Parts { get; } = [];
+
     /// <summary>Names any state or settings outside the tables. Call it after the constructor, which may create helpers.</summary>
     public string? WhyNotReplicated(TypedStateMachine machine) =>
-        new HeldObjects(machine, Tables.Select(one => one.Table)).Problems.ToList() is [_, ..] problems
+        new HeldObjects(machine, [.. Tables.Select(one => one.Table), .. Parts.Select(one => one.Part)]).Problems.ToList()
+            is [_, ..] problems
             ? $"{_machine}: {string.Join("; ", problems)}"
             : null;
 
-    /// <summary>The types of requests, responses and rows in a version.</summary>
+    /// <summary>The service's own commands and queries in a version.</summary>
+    public IEnumerable<Handler> OwnHandlersIn(int version) => Handlers.Where(handler => handler.Since <= version && !handler.IsOfPart);
+
+    /// <summary>The types of the service's own requests, responses and rows in a version.</summary>
     public IEnumerable<Type> RootsIn(int version) =>
     [
-        .. Handlers.Where(handler => handler.Since <= version).SelectMany(handler => (Type[])[handler.Request, handler.Answer]),
+        .. OwnHandlersIn(version).SelectMany(handler => (Type[])[handler.Request, handler.Answer]),
         .. Tables.Where(one => one.Since <= version).Select(one => one.Table.GetType().GenericTypeArguments[1]),
     ];
 
@@ -96,20 +104,43 @@ internal sealed class Declarations
         var (name, value) = (HeldObjects.NameOf(field), field.GetValue(machine));
         if (HeldObjects.CanChange(field, value))
             throw Mistake($"{name} can change, and replicas keep only read-only fields of type Table: use a table, or make it immutable");
-        if (!field.FieldType.IsAssignableTo(typeof(ITable)))
+        if (!field.FieldType.IsAssignableTo(typeof(ITable)) && !field.FieldType.IsAssignableTo(typeof(IMachinePart)))
             return;
-        if (value is not ITable table)
+        var since = Math.Max(TypedJson.SinceOf(field), TypedJson.SinceOf(field.DeclaringType!.GetProperty(name, Declared)));
+        if (value is ITable table)
+            AddTable(table, since, machine);
+        else if (value is IMachinePart part)
+            AddPart(part, since, machine);
+        else
             throw Mistake($"{name} must be initialized where it is declared, not in a constructor");
+    }
+
+    private void AddTable(ITable table, int since, TypedStateMachine machine)
+    {
         if (Tables.Exists(other => other.Table.Name == table.Name))
             throw Mistake($"two tables are called {table.Name}");
         if (table.Indexes.Select(index => index.Declaration).FirstOrDefault(index => index.Since > machine.LatestVersion) is { } late)
             throw Mistake($"the index {late.Name} needs version {late.Since}: override LatestVersion, which is {machine.LatestVersion}");
-        var since = Math.Max(TypedJson.SinceOf(field), TypedJson.SinceOf(field.DeclaringType!.GetProperty(name, Declared)));
         table.Attach(machine.State, since);
         Tables.Add((table, since));
     }
 
-    private void AddMethod(MethodInfo method)
+    private void AddPart(IMachinePart part, int since, TypedStateMachine machine)
+    {
+        if (Parts.Exists(other => other.Part.GetType() == part.GetType()))
+            throw Mistake($"it has two fields of type {part.GetType().Name}: keep one");
+        var rules = part.Attach(machine, since);
+        foreach (var method in rules.GetType().GetMethods())
+            AddMethod(method, rules, since);
+        Parts.Add((part, since));
+    }
+
+    private string? MissingPart(Type type) =>
+        type.GetCustomAttribute<NeedsPartAttribute>()?.Part is { } needed && !Parts.Exists(one => one.Part.GetType() == needed)
+            ? $"a record has a {type.Name}, so add a read-only field of type {needed.Name}"
+            : null;
+
+    private void AddMethod(MethodInfo method, object? partRules, int since)
     {
         if (method.Name is not ("Apply" or "Query"))
             return;
@@ -127,15 +158,15 @@ internal sealed class Declarations
         var returned = answer == typeof(Nothing) ? typeof(void) : answer;
         if (method.ReturnType != returned)
             throw Mistake($"{method.Name}({request.Name}) must return {RecordTypes.NameOf(returned)}, as {request.Name} declares");
-        if (!_handlers.TryAdd(request.Name, new Handler(method, request, answer, isQuery)))
+        if (!_handlers.TryAdd(request.Name, new Handler(method, request, answer, isQuery, partRules, since)))
             throw Mistake($"two commands or queries are called {request.Name}");
     }
 
     private InvalidOperationException Mistake(string problem) => new($"{_machine}: {problem}.");
 }
 
-/// <summary>The method for one command or query.</summary>
-internal sealed class Handler(MethodInfo method, Type request, Type answer, bool isQuery)
+/// <summary>The method for one command or query, of the service or of an <see cref="IMachinePart"/> that begins in a version.</summary>
+internal sealed class Handler(MethodInfo method, Type request, Type answer, bool isQuery, object? partRules, int partSince)
 {
     private readonly MethodInvoker _invoker = MethodInvoker.Create(method);
     private (JsonRules Rules, JsonTypeInfo Request, JsonTypeInfo Answer) _json;
@@ -146,12 +177,14 @@ internal sealed class Handler(MethodInfo method, Type request, Type answer, bool
 
     public bool IsQuery => isQuery;
 
-    public int Since { get; } = TypedJson.SinceOf(request);
+    public bool IsOfPart => partRules is not null;
+
+    public int Since { get; } = Math.Max(partSince, TypedJson.SinceOf(request));
 
     /// <summary>The first version in which only a timer may run the command.</summary>
     public int TimerOnlySince { get; } = request.GetCustomAttribute<TimerOnlyAttribute>()?.Since ?? int.MaxValue;
 
-    public object? Invoke(IServiceRules machine, object record) => _invoker.Invoke(machine, record);
+    public object? Invoke(IServiceRules machine, object record) => _invoker.Invoke(partRules ?? machine, record);
 
     public (JsonTypeInfo Request, JsonTypeInfo Answer) JsonIn(JsonRules rules)
     {

@@ -45,8 +45,8 @@ internal sealed class HandlerRunner(
 
         var before = state.Clock;
         using var scope = new TableScope(state, isCommand: !handler.IsQuery);
-        var answer = Invoke(handler, record);
-        if (answer[0] == (byte)AnswerKind.Answer && !state.Tables.FitsQuota(Allowance.Quota))
+        var answer = Invoke(handler, record, cause);
+        if (answer[0] == (byte)AnswerKind.Answer && !state.Tables.FitsQuota((record as IPartRequest)?.Allowance ?? Allowance.Quota))
             answer = state.Format.Refused(StorageLedger.RefusalCode, StorageLedger.Refusal);
         if (answer[0] == (byte)AnswerKind.Answer && state.Tables.HasChanges)
             changes.CommitChange(cause, call, answer.AsSpan(1));
@@ -55,11 +55,13 @@ internal sealed class HandlerRunner(
         return answer;
     }
 
-    private byte[] Invoke(Handler handler, object record)
+    private byte[] Invoke(Handler handler, object record, ChangeCause cause)
     {
         try
         {
-            return state.Budget.Run(handler.Request.Name, () => Answer(handler, record));
+            return handler.IsOfPart
+                ? Answer(handler, record, cause)
+                : state.Budget.Run(handler.Request.Name, () => Answer(handler, record, cause));
         }
         catch (RuleRefusal refusal)
         {
@@ -81,10 +83,16 @@ internal sealed class HandlerRunner(
         }
     }
 
-    private byte[] Answer(Handler handler, object record)
+    private byte[] Answer(Handler handler, object record, ChangeCause cause)
     {
         if (state.Caller is { } grant && rules.WhyDenied(grant, record) is { } denial)
             return Envelope.Answer(AnswerKind.Denied, denial);
+        if (cause == ChangeCause.Client && handler is { IsQuery: false, IsOfPart: false })
+        {
+            foreach (var (part, _) in declarations.Parts)
+                part.Admit(record);
+        }
+
         var json = state.JsonRules;
         var answer = TypedJson.Write(handler.Invoke(rules, record), handler.JsonIn(json).Answer, state.Format.Text, json.MaxDepth);
         return handler.IsQuery || answer.Length <= MaxResponseBytes

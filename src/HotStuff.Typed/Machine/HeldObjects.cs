@@ -23,8 +23,8 @@ internal sealed class HeldObjects
     private readonly string _product;
 
     /// <param name="machine">The state machine.</param>
-    /// <param name="tables">Its own tables, which helpers may share.</param>
-    public HeldObjects(TypedStateMachine machine, IEnumerable<ITable> tables)
+    /// <param name="tables">Its own tables and parts, which helpers may share.</param>
+    public HeldObjects(TypedStateMachine machine, IEnumerable<object> tables)
     {
         _product = ProductOf(machine.GetType().Assembly);
         _seen.UnionWith(tables);

@@ -15,6 +15,7 @@ internal enum OwnEntry : byte
     RowPart = (byte)'k',
     NamedResponse = (byte)'l',
     RequestId = (byte)'n',
+    PrivateValue = (byte)'p',
     Format1Response = (byte)'r',
     Format2Response = (byte)'s',
     Timer = (byte)'t',

@@ -193,6 +193,18 @@ public sealed class ProvisionTests : IDisposable
         Assert.Equal($"{key}", Assert.Single(settings.BackupKeys));
     }
 
+    [PlatformFact(Needs.Ecdsa)]
+    public async Task A_program_may_write_the_backup_of_its_private_values_but_not_that_of_the_chain()
+    {
+        await ProvisionAsync("--backups", "/srv/backups", "--program", "/opt/shop/Shop", "--machine", "shop", "--state-machine-version", "1");
+
+        var folder = Path.Combine(Out, "d.example");
+        var settings = System.Text.Json.Nodes.JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(folder, "node", "appsettings.json")))!;
+        Assert.Equal("/srv/backups/r3-private", (string?)settings["HotStuffPrivateValues"]!["BackupDirectory"]);
+        Assert.Contains("ReadWritePaths=/var/lib/hotstuff/node -/srv/backups/r3-private", await File.ReadAllLinesAsync(Path.Combine(folder, "hotstuff.service")));
+        Assert.Contains("chown -R hotstuff: /srv/backups/r3-private", await File.ReadAllLinesAsync(Path.Combine(folder, "install")));
+    }
+
     [PlatformFact(Needs.Linux)]
     public async Task The_backup_job_keeps_its_new_copy_beside_ones_from_the_future_and_deletes_none_if_it_fails()
     {

@@ -76,7 +76,7 @@ public sealed partial class PackageTests(PackageFolder folder)
         var shell = folder.Shell();
         await shell.RunAsync("dotnet", "new", template, "-o", template, "--no-restore", "--no-update-check");
 
-        foreach (var package in (string[])["HotStuff.Hosting", "HotStuff.Persistence"])
+        foreach (var package in (string[])["HotStuff.Hosting", "HotStuff.Persistence", "HotStuff.PrivateValues"])
             await shell.RunAsync("dotnet", "add", template, "package", package, "--version", folder.Version, "--no-restore");
 
         // NuGet reports downgrades and version conflicts as NU16xx, and MSBuild reports conflicts of assemblies as MSB3277.

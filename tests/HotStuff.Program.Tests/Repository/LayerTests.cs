@@ -34,9 +34,10 @@ public class LayerTests
         ["Hosting/Operator"] = (false, ["Cluster"]),
         ["Hosting/Web"] = (false, ["ASP.NET Core", "Cluster"]),
         ["Hosting"] = (false, ["Hosting/Offline", "Hosting/Operator", "Hosting/Web", "Typed"]),
+        ["PrivateValues"] = (false, ["Hosting"]),
         ["Simulation"] = (false, ["Cluster/Signer", "Storage/Sync"]),
         ["Simulation/NodeSimulation"] = (true, ["Hosting/Offline", "Simulation", "Typed"]),
-        ["TestKit"] = (false, ["Hosting", "Simulation/NodeSimulation"]),
+        ["TestKit"] = (false, ["PrivateValues", "Simulation/NodeSimulation"]),
         ["CommandLine"] = (false, ["Hosting"]),
         ["Laboratory"] = (false, ["CommandLine", "Simulation/NodeSimulation"]),
     };

@@ -97,9 +97,12 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
           - name: consensus
             port: {machine.Validator.Address.Ports.Consensus}
           - name: clients
-            port: {machine.Validator.Address.Ports.Client}
+            port: {machine.Validator.Address.Ports.Client}{PrivateValuesPort(machine)}
 
         """;
+
+    private static string PrivateValuesPort(ReplicaMachine machine) =>
+        machine.PrivateValuesPort is { } port ? $"\n  - name: private-values\n    port: {port}" : "";
 
     private static string Start(ReplicaMachine machine) => machine.Program is { } program
         ? $"""
@@ -194,7 +197,7 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
               - name: https
                 port: {ports.Http}
               - name: commands
-                port: {ports.Command}
+                port: {ports.Command}{PrivateValuesPort(machine)}
             ---
             apiVersion: apps/v1
             kind: StatefulSet

@@ -61,6 +61,12 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
     public int WebPort => validator.Address.Ports is var ports
         && new[] { ports.Ops, ports.Consensus, ports.Client, ports.Http, ports.Command, signerPort }.Contains(5000) ? 5010 : 5000;
 
+    /// <summary>The default port of HotStuff.PrivateValues, which a later version of any program may use; null without a program.</summary>
+    public int? PrivateValuesPort => Program is null ? null : validator.Address.Ports.PrivateValues;
+
+    /// <summary>Where a program keeps the copy of its private values. It is beside the backups, which members send to each other.</summary>
+    public string? PrivateValuesBackup => Program is null || BackupVolume is null ? null : $"{FolderOn(BackupVolume)}-private";
+
     /// <summary>The subfolder names.</summary>
     public IReadOnlyList<string> Roles => HasSigner ? [Signer, Node] : [Node];
 
@@ -123,7 +129,7 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
     }
 
     /// <summary>Makes a .NET host that starts in the node's folder read the node's settings, over its published ones.</summary>
-    public void WriteProgramSettings(string node, bool hasGrant)
+    public void WriteProgramSettings(string node, bool hasGrant, bool hasBackupVolume)
     {
         var client = new JsonObject { ["Tls"] = "Required" };
         if (EpochFileName is { } epoch)
@@ -141,6 +147,8 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
             ["HotStuff"] = new JsonObject { ["ConfigFile"] = Settings },
             ["HotStuffClient"] = client,
         };
+        if (hasBackupVolume && PrivateValuesBackup is { } backup)
+            json["HotStuffPrivateValues"] = new JsonObject { ["BackupDirectory"] = backup };
         ConfigurationFile.Replace(Path.Combine(node, AppSettings.FileName), GenesisFile.ToBytes(json));
     }
 

@@ -89,7 +89,7 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         Type=exec
         User={UnitOf(role)}
         WorkingDirectory={Home}/{role}
-        ReadWritePaths={Home}/{role}{(volume is null ? "" : $" {machine.FolderOn(volume)}")}
+        ReadWritePaths={Home}/{role}{(volume is null ? "" : $" {machine.FolderOn(volume)}")}{OptionalPathOf(role)}
         ExecStart={CommandOf(role)}{(role == ReplicaMachine.Node && machine.Program is not null ? JournalFormat : "")}
         Restart=always
         RestartSec=5
@@ -130,8 +130,13 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
 
     private IEnumerable<string> Volumes => new[] { machine.ArchiveVolume, machine.BackupVolume }.OfType<string>();
 
+    private IEnumerable<string> Folders => Volumes.Select(machine.FolderOn).Append(machine.PrivateValuesBackup).OfType<string>();
+
     private IEnumerable<string> Programs =>
         machine.Roles.Select(role => CommandOf(role).Split(' ')[0]).Union(Timers.Select(_ => Program), StringComparer.Ordinal);
+
+    // The replica must also run while the volume of the backups is missing.
+    private string OptionalPathOf(string role) => role == ReplicaMachine.Node && machine.PrivateValuesBackup is { } path ? $" -{path}" : "";
 
     private string CommandOf(string role) => role == ReplicaMachine.Signer
         ? $"{Program} signer @{ReplicaMachine.SignerOptions}"
@@ -159,7 +164,7 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         fi
         chmod 755 .
         {string.Join("\n", machine.Roles.Select(UserOf))}
-        {string.Concat(Volumes.Select(MakeFolder))}{Restore()}
+        {string.Concat(Folders.Select(MakeFolder))}{Restore()}
         cp {string.Join(' ', Timers.Prepend("./*.service"))} /etc/systemd/system/
         systemctl daemon-reload
         status=0
@@ -222,10 +227,10 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
 
         """;
 
-    private string MakeFolder(string volume) =>
+    private static string MakeFolder(string folder) =>
         $"""
-        [ -d {machine.FolderOn(volume)} ] || mkdir -m 700 {machine.FolderOn(volume)}
-        chown -R {NodeUser}: {machine.FolderOn(volume)}
+        [ -d {folder} ] || mkdir -m 700 {folder}
+        chown -R {NodeUser}: {folder}
 
         """;
 

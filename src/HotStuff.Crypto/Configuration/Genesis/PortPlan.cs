@@ -6,7 +6,11 @@ namespace HotStuff.Crypto;
 /// <param name="Client">Client sessions.</param>
 /// <param name="Http">Status page, metrics and health.</param>
 /// <param name="Command">Operator commands (<c>hotstuff pbm</c>).</param>
-public readonly record struct ReplicaPorts(int Ops, int Consensus, int Client, int Http, int Command);
+public readonly record struct ReplicaPorts(int Ops, int Consensus, int Client, int Http, int Command)
+{
+    /// <summary>The default port of the member's private values. It is in no genesis file, because the host publishes it.</summary>
+    internal int PrivateValues => Client + (Client + 500 <= ushort.MaxValue ? 500 : -500);
+}
 
 /// <summary>
 /// Ports of replicas on one host. Replica i defaults to management 4053+i, consensus 5053+i, clients 6053+i, HTTP 8080+i and operator

@@ -48,7 +48,7 @@ public sealed class OwnProvisionTests : IDisposable
 
     [PlatformFact(Needs.Ecdsa)]
     [Trait("Run", "long")]
-    public async Task An_owners_manifest_has_its_replica_alone_and_exposes_only_the_ports_for_replicas_and_clients()
+    public async Task An_owners_manifest_has_its_replica_alone_and_exposes_only_the_ports_for_replicas_clients_and_private_values()
     {
         await _owners.FoundAsync();
 
@@ -56,7 +56,7 @@ public sealed class OwnProvisionTests : IDisposable
 
         var objects = KubernetesYaml.LoadAllFromString(await File.ReadAllTextAsync(Out("beta", "kubernetes.yaml")), strict: true);
         var exposed = Assert.Single(objects.OfType<V1Service>(), service => service.Spec.Type == "LoadBalancer");
-        Assert.Equal([5053, 6053], exposed.Spec.Ports.Select(port => port.Port));
+        Assert.Equal([5053, 6053, 6553], exposed.Spec.Ports.Select(port => port.Port));
         Assert.Equal(["/app/Ledger"], Assert.Single(objects.OfType<V1StatefulSet>()).Spec.Template.Spec.Containers[0].Command);
         Assert.Empty(objects.OfType<V1PodDisruptionBudget>());
         var kustomization = await File.ReadAllLinesAsync(Out("beta", "kustomization.yaml"));

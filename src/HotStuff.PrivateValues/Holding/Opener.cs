@@ -1,0 +1,93 @@
+namespace HotStuff.PrivateValues;
+
+/// <summary>Opens a member's copy of a value, and first fetches it if it is missing or damaged.</summary>
+/// <param name="holder">The member.</param>
+/// <param name="patience">How long holders are asked again. They learn of a host that has just started within a few seconds.</param>
+internal sealed class Opener(Holder holder, TimeSpan patience)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>The row of exactly this value, or null.</summary>
+    public async Task<ValueRow?> FindAsync(PrivateValue value, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(value);
+        if (!Ids.IsMember(value.Sender))
+            return null;
+        var (rows, _) = await holder.Chain.ReadAsync(value.Sender, [value.Id], cancellation);
+        if (rows.Count > 0 && await holder.HoldingOfAsync(value.Sender, cancellation) is { NeedsReplay: true } holding)
+            (rows, _) = await holding.ReadAsync([value.Id], cancellation);
+        return rows.GetValueOrDefault(value.Id) is { } row && row.ToValue() == value ? row : null;
+    }
+
+    public async Task<PrivateValueStream> OpenAsync(PrivateValue value, CancellationToken cancellation)
+    {
+        var (self, start) = (await holder.SelfAsync(cancellation), holder.Time.GetTimestamp());
+        while (true)
+        {
+            var row = await FindAsync(value, cancellation);
+            if (row is not null && row.StateOf(self) is null)
+                throw Refusals.Of(PrivateValueProblem.ValueForbidden, $"this member is no reader of the value {value.Id}");
+            if (row is null || !row.IsFor(self))
+                throw Refusals.Of(PrivateValueProblem.ValueErased, Refusals.Gone(value.Id));
+            var holding = await holder.HoldingOfAsync(value.Sender, cancellation);
+            if (await OpenStoredAsync(holding, row, cancellation) is { } stored)
+                return stored;
+
+            var (downloaded, problem) = await holding.FetchAsync([row.Id], isDamaged: true, cancellation);
+            if (downloaded.Count > 0 && await TryOpenAsync(holding.Shelf, row, isVerified: true, cancellation) is { } fetched)
+                return fetched;
+            if (problem is not null && holder.Time.GetElapsedTime(start) >= patience)
+                throw Refusals.Of(PrivateValueProblem.ValueUnavailable, problem);
+            // Without a problem, another call is fetching the value, possibly with many more.
+            var pause = Task.Delay(Pause, holder.Time, cancellation);
+            await (problem is null ? Task.WhenAny(pause, holding.Claims.WhenFree([row.Id])) : pause);
+        }
+    }
+
+    private static async Task<PrivateValueStream?> OpenStoredAsync(Holding holding, ValueRow row, CancellationToken cancellation)
+    {
+        var stream = await TryOpenAsync(holding.Shelf, row, isVerified: false, cancellation);
+        if (stream is null && row.StateOf(holding.Self) == HolderState.Holding && !holding.Claims.Has(row.Id))
+        {
+            await holding.Shelf.RecoverAsync(Shelf.NameOf(row.Id, row.Length));
+            stream = await TryOpenAsync(holding.Shelf, row, isVerified: false, cancellation);
+        }
+
+        try
+        {
+            // The caller's next command may need the rules to know that it has the value.
+            if (stream is not null && row.StateOf(holding.Self) == HolderState.Awaiting)
+                await holding.AcknowledgeAsync([row.Id], cancellation);
+            return stream;
+        }
+        catch
+        {
+            await stream!.DisposeAsync();
+            throw;
+        }
+    }
+
+    private static async Task<PrivateValueStream?> TryOpenAsync(Shelf shelf, ValueRow row, bool isVerified, CancellationToken cancellation)
+    {
+        var file = shelf.Open(Shelf.NameOf(row.Id, row.Length));
+        PrivateValueStream? stream = null;
+        try
+        {
+            if (file.Has(row) && (isVerified || await IsIntactAsync(file.SeekTo(row.Id), row, cancellation)))
+                stream = new PrivateValueStream(file.SeekTo(row.Id), row.Length);
+            return stream;
+        }
+        finally
+        {
+            if (stream is null)
+                file.Dispose();
+        }
+    }
+
+    private static async Task<bool> IsIntactAsync(Stream salted, ValueRow row, CancellationToken cancellation)
+    {
+        using var hash = Commitment.Begin(row.Sender, row.Id);
+        var (commitment, _) = await Commitment.CopyAsync(hash, salted, Stream.Null, Commitment.SaltBytes + row.Length, null, cancellation);
+        return commitment.AsSpan().SequenceEqual(row.Commitment);
+    }
+}

@@ -1,0 +1,217 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Security.Cryptography;
+
+namespace HotStuff.PrivateValues;
+
+/// <summary>The terms of a share. The time is in Unix milliseconds, and the request is the digest of its identifier.</summary>
+internal sealed record ShareTerms(ImmutableArray<string> Readers, long EraseAt, byte[]? Request);
+
+/// <summary>
+/// Stores a member's own values, and then registers them. Concurrent small values for the same readers share a file and a command.
+/// Thread-safe.
+/// </summary>
+[SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "They have no handles.")]
+internal sealed class Sharer(Holder holder, Opener opener)
+{
+    private readonly SemaphoreSlim _waiting = new(16 * Ids.PerPack);
+    private readonly SemaphoreSlim _commands = new(16);
+
+    // The packs that are not stored yet, oldest first.
+    private readonly List<List<Share>> _packs = [];
+    private bool _isStoring;
+
+    public async Task<PrivateValue> ShareAsync(ReadOnlyMemory<byte> bytes, ShareTerms terms, CancellationToken cancellation)
+    {
+        if (bytes.Length > ValueRow.SmallBytes)
+            return await ShareLargeAsync(bytes, Stream.Null, terms, cancellation);
+        await _waiting.WaitAsync(cancellation);
+        var share = new Share(terms) { Salted = new byte[Commitment.SaltBytes + bytes.Length] };
+        RandomNumberGenerator.Fill(share.Salted.AsSpan(0, Commitment.SaltBytes));
+        bytes.CopyTo(share.Salted.AsMemory(Commitment.SaltBytes));
+        var max = holder.Chain.MaxNewValues;
+        lock (_packs)
+        {
+            if (_packs.FindLast(pack => pack[0].Terms.Readers.SequenceEqual(terms.Readers)) is { } last && last.Count < max)
+                last.Add(share);
+            else
+                _packs.Add([share]);
+            if (!_isStoring)
+                _ = Task.Run(StorePacksAsync, CancellationToken.None);
+            _isStoring = true;
+        }
+
+        return await share.Result.Task.WaitAsync(cancellation);
+    }
+
+    public async Task<PrivateValue> ShareAsync(Stream stream, ShareTerms terms, CancellationToken cancellation)
+    {
+        if (stream.CanSeek && stream.Length - stream.Position > PrivateValue.MaxLength)
+            throw TooLarge();
+        var start = new byte[ValueRow.SmallBytes + 1];
+        var read = await stream.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, cancellation);
+        return read < start.Length
+            ? await ShareAsync(start.AsMemory(0, read), terms, cancellation)
+            : await ShareLargeAsync(start, stream, terms, cancellation);
+    }
+
+    private static RefusedException TooLarge() =>
+        Refusals.Of(PrivateValueProblem.ValueTooLarge, $"a private value may have {PrivateValue.MaxLength} bytes");
+
+    private async Task<PrivateValue> ShareLargeAsync(ReadOnlyMemory<byte> start, Stream rest, ShareTerms terms, CancellationToken cancel)
+    {
+        if (start.Length > PrivateValue.MaxLength)
+            throw TooLarge();
+        var holding = await holder.HoldingOfAsync(await holder.SelfAsync(cancel), cancel);
+        var id = Ids.NewPack(holder.Time.GetUtcNow());
+        using var draft = holding.Shelf.CreateDraft();
+        using var hash = Commitment.Begin(holding.Self, id);
+        foreach (var part in new[] { RandomNumberGenerator.GetBytes(Commitment.SaltBytes), start })
+        {
+            hash.AppendData(part.Span);
+            await draft.Stream.WriteAsync(part, cancel);
+        }
+
+        var room = PrivateValue.MaxLength - start.Length;
+        var (commitment, length) = await Commitment.CopyAsync(hash, rest, draft.Stream, room + 1L, copied: null, cancel);
+        if (length > room)
+            throw TooLarge();
+        var share = new Share(terms) { Entry = new FileEntry(id, commitment, start.Length + (int)length, terms.EraseAt) };
+        var stored = holding.Shelf.AddAsync(draft, share.Entry);
+        _ = RegisterAsync(holding, [share], stored);
+        await stored.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return await share.Result.Task.WaitAsync(cancel);
+    }
+
+    /// <summary>While one pack is written, the next ones fill.</summary>
+    private async Task StorePacksAsync()
+    {
+        while (true)
+        {
+            await _commands.WaitAsync();
+            List<Share> pack;
+            lock (_packs)
+            {
+                if (_packs.Count == 0)
+                {
+                    _isStoring = false;
+                    _commands.Release();
+                    return;
+                }
+
+                pack = _packs[0];
+                _packs.RemoveAt(0);
+            }
+
+            var stored = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _ = SharePackAsync(pack, stored);
+            await stored.Task;
+        }
+    }
+
+    private async Task SharePackAsync(List<Share> pack, TaskCompletionSource isStored)
+    {
+        try
+        {
+            var holding = await holder.HoldingOfAsync(await holder.SelfAsync(CancellationToken.None), CancellationToken.None);
+            var first = Ids.NewPack(holder.Time.GetUtcNow());
+            foreach (var (index, share) in pack.Index())
+            {
+                var (id, length) = (Ids.InPack(first, index), share.Salted.Length - Commitment.SaltBytes);
+                share.Entry = new FileEntry(id, Commitment.Of(holding.Self, id, share.Salted), length, share.Terms.EraseAt);
+            }
+
+            var stored = holding.Shelf.AddAsync(pack.ConvertAll(share => (share.Entry!, share.Salted)));
+            var registered = RegisterAsync(holding, pack, stored);
+            await stored.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            isStored.SetResult();
+            await registered;
+        }
+        catch (Exception failure)
+        {
+            pack.ForEach(share => share.Result.TrySetException(failure));
+        }
+        finally
+        {
+            isStored.TrySetResult();
+            _waiting.Release(pack.Count);
+            _commands.Release();
+        }
+    }
+
+    /// <summary>Gives each share its result. It continues if the callers stop waiting, so that no unregistered value stays.</summary>
+    private async Task RegisterAsync(Holding holding, List<Share> shares, Task stored)
+    {
+        var ids = shares.ConvertAll(share => share.Entry!.Id);
+        try
+        {
+            Registration registration;
+            using (holding.Claims.Take(ids, CancellationToken.None))
+            {
+                await stored;
+                var values = shares.Select(share => share.ToNewValue());
+                registration = await holder.Chain.SendAsync(new RegisterPrivateValues(shares[0].Terms.Readers, [.. values]), default);
+            }
+
+            var rejections = registration.Rejections.ToDictionary(rejection => rejection.Id);
+            foreach (var share in shares.Where(share => !rejections.ContainsKey(share.Entry!.Id)))
+                share.Result.SetResult(share.ToValue(holding.Self, registration.Readers));
+            var rejected = shares.FindAll(share => rejections.ContainsKey(share.Entry!.Id));
+            var outcomes = rejected.ConvertAll(share => ResolveAsync(holding, share, rejections[share.Entry!.Id]));
+            await ((Task)Task.WhenAll(outcomes)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await holding.Shelf.RemoveAsync(rejections.Keys);
+            foreach (var (share, outcome) in rejected.Zip(outcomes))
+                share.Result.SetFromTask(outcome);
+        }
+        catch (Exception failure)
+        {
+            // After any other failure the command may have run, so only the chain can tell later.
+            var hasNotRun = failure is RefusedException or HotStuffClientException { MayHaveRun: false };
+            var removed = hasNotRun ? holding.Shelf.RemoveAsync(ids) : null;
+            await (removed ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (removed is not { IsCompletedSuccessfully: true })
+                holding.CheckWithin(ShelfCheck.RegistrationTime);
+            var told = FileErrors.Is(failure)
+                ? Refusals.Of(PrivateValueProblem.ValueUnavailable, $"the value cannot be stored: {FileErrors.Describe(failure)}", failure)
+                : failure;
+            shares.ForEach(share => share.Result.TrySetException(told));
+        }
+    }
+
+    /// <summary>Returns the value of an earlier call with the same request identifier, if this call repeats it.</summary>
+    private async Task<PrivateValue> ResolveAsync(Holding holding, Share share, Rejection rejection)
+    {
+        if (rejection.Earlier is not { } id)
+            throw Refusals.Of(rejection.Problem!.Value, rejection.Detail!);
+        var (rows, members) = await holding.ReadAsync([id], CancellationToken.None);
+        var earlier = rows.GetValueOrDefault(id)?.ToValue() ?? throw Refusals.Of(PrivateValueProblem.ValueErased, Refusals.Gone(id));
+        await using var first = await opener.OpenAsync(earlier, CancellationToken.None);
+        using var file = holding.Shelf.Open(Shelf.NameOf(share.Entry!.Id, share.Entry.Length));
+        await using var second = new PrivateValueStream(file.SeekTo(share.Entry.Id), share.Entry.Length);
+        // The members may have changed since, so a share with all of them repeats any other.
+        var readers = share.Terms.Readers.Select(reader => members.FirstOrDefault(member => member.Name == reader)?.Id ?? reader);
+        var (one, other) = (await SHA256.HashDataAsync(first), await SHA256.HashDataAsync(second));
+        var isSame = one.AsSpan().SequenceEqual(other)
+            && (readers.Contains(ValueRules.AllMembers) || readers.Except([holding.Self]).ToHashSet().SetEquals(earlier.Readers));
+        return isSame ? earlier : throw Responses.Refusal(
+            RefusalKind.RequestReused, "the request identifier belongs to another private value, or to other readers");
+    }
+
+    private sealed class Share(ShareTerms terms)
+    {
+        public ShareTerms Terms => terms;
+
+        /// <summary>Empty for a large value.</summary>
+        public byte[] Salted { get; init; } = [];
+
+        public FileEntry? Entry { get; set; }
+
+        public TaskCompletionSource<PrivateValue> Result { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        private DateTimeOffset? EraseAt => terms.EraseAt == ValueRow.Never ? null : DateTimeOffset.FromUnixTimeMilliseconds(terms.EraseAt);
+
+        public NewValue ToNewValue() => new(Entry!.Id, Entry.Commitment, Entry.Length, EraseAt, terms.Request);
+
+        public PrivateValue ToValue(string sender, ImmutableArray<string> readers) =>
+            new(Entry!.Id, sender, readers, Entry.Length, Convert.ToHexStringLower(Entry.Commitment), EraseAt);
+    }
+}

@@ -1,0 +1,88 @@
+namespace HotStuff.PrivateValues;
+
+/// <summary>
+/// Compares all of a member's files of one sender with the chain, which its queues cannot do after either side has gone back in time: by a
+/// lost disk, an old copy, a restore of the chain, or a crash in the middle of a share.
+/// </summary>
+internal sealed class ShelfCheck(Holder holder, Holding holding)
+{
+    /// <summary>A registration can still run this long after its file was written, even if its process has crashed.</summary>
+    public static readonly TimeSpan RegistrationTime = 2 * TypedClient.DefaultPatience;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromDays(1);
+
+    private Shelf Shelf => holding.Shelf;
+
+    /// <summary>Completes the backup, and deletes what the chain has erased or does not know. Returns the backup's problem.</summary>
+    public async Task<string?> CleanAsync(CancellationToken cancellation)
+    {
+        holding.CheckWithin(Interval);
+        string? problem = null;
+        try
+        {
+            await Shelf.EqualizeAsync(cancellation);
+        }
+        catch (Exception failure) when (FileErrors.Is(failure))
+        {
+            problem = $"the backup is incomplete, and may have erased values: {FileErrors.Describe(failure)}";
+        }
+
+        await holding.ReplayAsync(cancellation);
+        var entries = new List<(FileEntry Entry, bool MayBeRegistered)>();
+        foreach (var name in Shelf.Names)
+        {
+            if (Shelf.EntriesOf(name) is var found && found.Count == 0)
+            {
+                await Shelf.RecoverAsync(name);
+                found = Shelf.EntriesOf(name);
+            }
+
+            if (entries.Count + found.Count > ValueRules.MaxIds)
+                await RemoveStaleAsync(entries, cancellation);
+            // Decided before the read, because a registration can complete right after it.
+            var isRecent = (holder.Time.GetUtcNow() - Shelf.WrittenAt(name)).Duration() < RegistrationTime;
+            entries.AddRange(found.Select(entry => (entry, holding.Sender == holding.Self && (isRecent || holding.Claims.Has(entry.Id)))));
+        }
+
+        await RemoveStaleAsync(entries, cancellation);
+        return problem;
+    }
+
+    /// <summary>Fetches the values that this member has acknowledged or sent, and lacks. Returns the first problem.</summary>
+    public async Task<string?> RefillAsync(CancellationToken cancellation)
+    {
+        var (after, problem) = ((Guid?)null, (string?)null);
+        do
+        {
+            var page = await holder.Chain.ReadAsync(new ListPrivateValues(holding.Sender, null, after, ValueRules.MaxPage), cancellation);
+            foreach (var ids in Shelf.Lacking(page.Ids).Chunk(ValueRules.MaxIds))
+            {
+                var fetched = await holding.FetchAsync(ids, isDamaged: false, cancellation);
+                problem ??= fetched.Problem;
+            }
+
+            after = page.Next;
+        }
+        while (after is not null);
+        return problem;
+    }
+
+    private async Task RemoveStaleAsync(List<(FileEntry Entry, bool MayBeRegistered)> entries, CancellationToken cancellation)
+    {
+        if (entries.Count == 0)
+            return;
+        var (rows, _) = await holding.ReadAsync(entries.ConvertAll(one => one.Entry.Id), cancellation);
+        var stale = new List<Guid>();
+        foreach (var (entry, mayBeRegistered) in entries)
+        {
+            var row = rows.GetValueOrDefault(entry.Id);
+            if (row is null && mayBeRegistered)
+                holding.CheckWithin(RegistrationTime);
+            else if (row is null || !row.IsFor(holding.Self) || !entry.Is(row))
+                stale.Add(entry.Id);
+        }
+
+        await Shelf.RemoveAsync(stale);
+        entries.Clear();
+    }
+}

@@ -1,0 +1,184 @@
+using System.Net.Sockets;
+using HotStuff.Cluster;
+using HotStuff.Hosting;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace HotStuff.PrivateValues;
+
+/// <summary>Runs a member's private values for the host's lifetime, and reports their problems.</summary>
+internal sealed partial class ValueService : IHostedLifecycleService, IHealthCheck, IAsyncDisposable, IDisposable
+{
+    private static readonly TimeSpan OpenPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
+
+    // A shorter problem is usually the restart of a member.
+    private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(5);
+
+    private readonly HostedValues _hosted;
+    private readonly StartFailure? _failure;
+    private readonly ILogger _log;
+    private readonly TimeProvider _time = TimeProvider.System;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly TaskCompletionSource<Holder> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Dictionary<Job, (long Since, long At)> _logged = [];
+    private readonly Job _poll;
+    private IDisposable? _lock;
+    private Holder? _holder;
+    private volatile Synchronizer? _synchronizer;
+    private Task _running = Task.CompletedTask;
+    private volatile bool _isBusy;
+
+    public ValueService(HostedValues hosted, ILoggerFactory loggers, StartFailure? failure = null)
+    {
+        (_hosted, _failure, _log) = (hosted, failure, loggers.CreateLogger("HotStuff.PrivateValues"));
+        _poll = new Job(PollAsync, maxPause: TimeSpan.FromSeconds(5), _time);
+        Client = new PrivateValueClient(() => _started.Task, OpenPatience);
+    }
+
+    public PrivateValueClient Client { get; }
+
+    private IEnumerable<Job> Troubled => (_synchronizer?.Jobs ?? []).Prepend(_poll)
+        .Where(job => job.Trouble is { } trouble && _time.GetElapsedTime(trouble.Since, trouble.At) >= Tolerance);
+
+    /// <summary>The client works from here on, so that the application's own hosted services can use it while they start.</summary>
+    public async Task StartingAsync(CancellationToken cancellationToken)
+    {
+        await CallerContext.LeaveAsync();
+        try
+        {
+            // A host without a grant, such as an observer's, acts for no member.
+            if (!_hosted.IsEnabled || ClientCapabilities.Of(_hosted.Client).Reconnecting is { Options.Credentials: null })
+            {
+                _started.SetException(Refusals.Of(
+                    PrivateValueProblem.ValueForbidden, "this host has no private values, because it has no grant or they are disabled"));
+                return;
+            }
+
+            IValueFiles files = new MemoryFiles();
+            if (!_hosted.IsInTest)
+                (files, _lock) = _hosted.OpenFiles();
+            _holder = new Holder(
+                _hosted.Client, files, _hosted.IsInTest ? new MemoryNetwork() : new HttpsNetwork(_hosted.Address, _hosted.HostsOf));
+            _started.SetResult(_holder);
+        }
+        catch (HotStuffException problem)
+        {
+            _started.SetException(problem);
+            _failure?.Tell(problem);
+            throw;
+        }
+    }
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <summary>The replica has its address by now, whichever was added first.</summary>
+    public async Task StartedAsync(CancellationToken cancellationToken)
+    {
+        await CallerContext.LeaveAsync();
+        if (_holder is null || cancellationToken.IsCancellationRequested)
+            return;
+        var synchronizer = new Synchronizer(_holder);
+        try
+        {
+            var contact = await synchronizer.ListenAsync(cancellationToken);
+            if (!_hosted.IsInTest)
+                LogListening(_log, contact.Port);
+        }
+        catch (Exception problem) when (problem is IOException or SocketException or SettingsException)
+        {
+            var told = problem as SettingsException
+                ?? new SettingsException($"{PrivateValueOptions.Section}:Listen: {problem.Message}", problem);
+            _failure?.Tell(told);
+            throw told;
+        }
+
+        _synchronizer = synchronizer;
+        _running = Task.Run(RunAsync, CancellationToken.None);
+    }
+
+    /// <summary>Ends the work before the replica stops.</summary>
+    public async Task StoppingAsync(CancellationToken cancellationToken)
+    {
+        await CallerContext.LeaveAsync();
+        await _stopping.CancelAsync();
+    }
+
+    public Task StopAsync(CancellationToken cancellationToken) => DisposeAsync().AsTask();
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        Task.FromResult(Troubled.Select(job => job.Trouble?.Problem).OfType<string>().Distinct().ToList() is [_, ..] problems
+            ? HealthCheckResult.Degraded(string.Join("; ", problems))
+            : HealthCheckResult.Healthy());
+
+    public async ValueTask DisposeAsync()
+    {
+        await CallerContext.LeaveAsync();
+        await _stopping.CancelAsync();
+        await _running;
+        if (Interlocked.Exchange(ref _holder, null) is { } holder)
+            await holder.Network.DisposeAsync();
+        Interlocked.Exchange(ref _lock, null)?.Dispose();
+    }
+
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    [LoggerMessage(1, LogLevel.Information, "private values on port {Port}")]
+    private static partial void LogListening(ILogger log, int port);
+
+    [LoggerMessage(2, LogLevel.Warning, "private values: {Problem}")]
+    private static partial void LogProblem(ILogger log, string problem);
+
+    private async Task RunAsync()
+    {
+        while (!_stopping.IsCancellationRequested)
+        {
+            _poll.Start(isPatient: true, _stopping.Token);
+            await _poll.Running;
+            if (_stopping.IsCancellationRequested)
+                break;
+            if (_poll.Trouble is { } trouble && _time.GetElapsedTime(trouble.Since) >= Tolerance)
+                _synchronizer!.ExpireWithoutChain(_stopping.Token);
+            LogProblems();
+            await Task.Delay(_isBusy ? BusyInterval : IdleInterval, _time, _stopping.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await _synchronizer!.WhenIdle;
+    }
+
+    private async Task<string?> PollAsync(CancellationToken stopping)
+    {
+        _isBusy = false;
+        try
+        {
+            _isBusy = await _synchronizer!.PollAsync(isPatient: true, stopping);
+        }
+        catch (RefusedException refusal) when (refusal.Kind == RefusalKind.NotUnderstood)
+        {
+            // The version of the rules that has private values is not active yet.
+        }
+
+        return null;
+    }
+
+    private void LogProblems()
+    {
+        foreach (var job in Troubled)
+        {
+            if (job.Trouble is not { } trouble
+                || (_logged.TryGetValue(job, out var last) && last.Since == trouble.Since && _time.GetElapsedTime(last.At) < LogInterval))
+            {
+                continue;
+            }
+
+            _logged[job] = (trouble.Since, _time.GetTimestamp());
+            LogProblem(_log, trouble.Problem);
+        }
+    }
+}

@@ -1,0 +1,63 @@
+namespace HotStuff.PrivateValues;
+
+/// <summary>What all members know of a value that only its sender and its readers hold. Commands and rows may contain it.</summary>
+/// <remarks>
+/// Only the sender can put it into a command, and only as <see cref="PrivateValueClient"/> has returned it. The replicas refuse any other
+/// command before the rules see it, so the rules can rely on all of its properties.
+/// </remarks>
+/// <param name="Id">Identifies the value among those of its sender.</param>
+/// <param name="Sender">The id of the member that has shared it, as in <c>Caller.Owner</c>.</param>
+/// <param name="Readers">The ids of the other members that get it, in ordinal order.</param>
+/// <param name="Length">Its size in bytes.</param>
+/// <param name="Commitment">Its salted SHA-256, in hexadecimal digits.</param>
+/// <param name="EraseAt">When it is erased at the latest; null for never.</param>
+[NeedsPart(typeof(PrivateValueTable))]
+public sealed record PrivateValue(
+    Guid Id, string Sender, ImmutableArray<string> Readers, int Length, string Commitment, DateTimeOffset? EraseAt = null)
+{
+    /// <summary>The size limit of a value: 100 MiB.</summary>
+    public const int MaxLength = 100 * 1024 * 1024;
+
+    /// <summary>Whether all properties are equal, including the elements of <see cref="Readers"/>.</summary>
+    public bool Equals(PrivateValue? other) => other is not null && Id == other.Id && Sender == other.Sender && Length == other.Length
+        && Commitment == other.Commitment && EraseAt == other.EraseAt && Readers.AsSpan().SequenceEqual(other.Readers.AsSpan());
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => Id.GetHashCode();
+}
+
+/// <summary>Who has a <see cref="PrivateValue"/>, by the members' own statements. The lists have their ids.</summary>
+/// <param name="IsErased">Whether it is erased, or was never shared.</param>
+/// <param name="Undelivered">The readers that are still waiting for it.</param>
+/// <param name="Holders">The members that have it, including its sender. After an erasure, those that have not confirmed that.</param>
+public sealed record PrivateValueStatus(bool IsErased, ImmutableArray<string> Undelivered, ImmutableArray<string> Holders);
+
+/// <summary>How much one sender can make one reader hold. Erased values do not count.</summary>
+/// <param name="Values">The number of values.</param>
+/// <param name="Bytes">The sum of their lengths.</param>
+public sealed record ReaderShare(long Values, long Bytes);
+
+/// <summary>The request that <c>WhyDenied</c> receives when a client shares, opens, delivers or erases private values.</summary>
+public sealed record UsePrivateValues;
+
+/// <summary>The codes of a <see cref="RefusedException"/> about a private value, for <see cref="RefusedException.Is"/>.</summary>
+public enum PrivateValueProblem
+{
+    /// <summary>A reader is no member, the time of erasure has passed, or the value is not the expected JSON (HTTP status 400).</summary>
+    ValueInvalid,
+
+    /// <summary>The member is not the value's sender or reader. To put it into a command, it must be the sender (403).</summary>
+    ValueForbidden,
+
+    /// <summary>The value is erased, or was never shared in this form (410).</summary>
+    ValueErased,
+
+    /// <summary>The value exceeds <see cref="PrivateValue.MaxLength"/> (413).</summary>
+    ValueTooLarge,
+
+    /// <summary>No holder has delivered the value, or this member cannot store it. A retry may succeed (503).</summary>
+    ValueUnavailable,
+
+    /// <summary>The sender has used up its <see cref="ReaderShare"/> at one of the readers (507).</summary>
+    ReaderShareFull,
+}

@@ -1,0 +1,95 @@
+namespace HotStuff.PrivateValues;
+
+/// <summary>The files in a directory that only this user can read.</summary>
+internal sealed class DiskFiles(string root) : IValueFiles
+{
+    private const string Drafts = "drafts";
+
+    public string PathOf(string folder, string name) => Path.Combine(root, folder, name);
+
+    /// <summary>Creates the directory, and deletes what a crash has left of unfinished files.</summary>
+    public void Prepare()
+    {
+        foreach (var draft in Directory.EnumerateFiles(CreateFolder(Drafts)))
+            File.Delete(draft);
+    }
+
+    public IEnumerable<string> Folders() =>
+        Directory.EnumerateDirectories(root).Select(path => Path.GetFileName(path)).Where(name => name != Drafts);
+
+    public IEnumerable<string> List(string folder) => Path.Combine(root, folder) is var path && Directory.Exists(path)
+        ? Directory.EnumerateFiles(path).Select(file => Path.GetFileName(file))
+        : [];
+
+    public Stream? Open(string folder, string name)
+    {
+        try
+        {
+            return PathOf(folder, name) is var path && File.Exists(path)
+                ? new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0)
+                : null;
+        }
+        catch (FileNotFoundException)
+        {
+            return null;
+        }
+    }
+
+    public DateTimeOffset WrittenAt(string folder, string name) => new(File.GetLastWriteTimeUtc(PathOf(folder, name)));
+
+    public IDraft CreateDraft() => new Draft(this, Path.Combine(CreateFolder(Drafts), $"{Guid.NewGuid():N}"));
+
+    public long AppendIds(string folder, string name, byte[] ids)
+    {
+        using var file = PrivateFiles.Open(Path.Combine(CreateFolder(folder), name), FileMode.OpenOrCreate, FileShare.Read, bufferSize: 0);
+        file.Position = file.Length - (file.Length % Ids.Bytes);
+        file.Write(ids);
+        DurableFile.Flush(file.SafeFileHandle);
+        return file.Length;
+    }
+
+    public void Delete(string folder, string name)
+    {
+        if (PathOf(folder, name) is var path && File.Exists(path))
+            File.Delete(path);
+    }
+
+    public void Flush(string folder) => DurableFile.FlushDirectory(CreateFolder(folder));
+
+    private static void Create(string directory)
+    {
+        if (Directory.Exists(directory))
+            return;
+        var parent = Path.GetDirectoryName(directory)!;
+        Create(parent);
+        PrivateFiles.CreateDirectory(directory);
+        DurableFile.FlushDirectory(parent);
+    }
+
+    private string CreateFolder(string folder)
+    {
+        var path = Path.Combine(root, folder);
+        Create(path);
+        return path;
+    }
+
+    private sealed class Draft(DiskFiles files, string path) : IDraft
+    {
+        private readonly FileStream _file = PrivateFiles.Open(path, FileMode.CreateNew, FileShare.Read, bufferSize: 0);
+
+        public Stream Stream => _file;
+
+        public void Commit(string folder, string name)
+        {
+            DurableFile.Flush(_file.SafeFileHandle);
+            _file.Dispose();
+            File.Move(path, Path.Combine(files.CreateFolder(folder), name), overwrite: true);
+        }
+
+        public void Dispose()
+        {
+            _file.Dispose();
+            File.Delete(path);
+        }
+    }
+}

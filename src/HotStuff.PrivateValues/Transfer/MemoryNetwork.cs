@@ -1,0 +1,44 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
+
+namespace HotStuff.PrivateValues;
+
+/// <summary>Connects the members of a test within its process.</summary>
+internal sealed class MemoryNetwork : IValueNetwork
+{
+    // Weak, because a test need not dispose its members.
+    private static readonly ConcurrentDictionary<string, WeakReference<ValueServer>> Servers = new(StringComparer.Ordinal);
+
+    private readonly string _fingerprint = RandomNumberGenerator.GetHexString(2 * SHA256.HashSizeInBytes, lowercase: true);
+
+    public Task<Contact> ListenAsync(ValueServer server, CancellationToken cancellation)
+    {
+        Servers[_fingerprint] = new WeakReference<ValueServer>(server);
+        return Task.FromResult(new Contact(Port: 1, _fingerprint));
+    }
+
+    public async Task<Stream> FetchAsync(Peer holder, byte[] request, CancellationToken cancellation)
+    {
+        if (!Servers.TryGetValue(holder.Contact!.Fingerprint, out var known) || !known.TryGetTarget(out var server))
+            throw new TransferException("is not running");
+        var response = new MemoryStream();
+        try
+        {
+            if (!await server.RespondAsync(_fingerprint, request, response, cancellation))
+                throw new TransferException("does not know this host");
+        }
+        catch (HotStuffClientException)
+        {
+            throw new TransferException("cannot read the chain");
+        }
+
+        response.Position = 0;
+        return response;
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        Servers.TryRemove(_fingerprint, out _);
+        return ValueTask.CompletedTask;
+    }
+}

@@ -1,0 +1,68 @@
+using System.Buffers;
+
+namespace HotStuff.PrivateValues;
+
+/// <summary>Serves the values that this member holds to their sender and their readers.</summary>
+internal sealed class ValueServer(Holder holder)
+{
+    private volatile HashSet<string> _fingerprints = [];
+
+    /// <summary>Sets who may connect. The chain still decides on each request.</summary>
+    public void Admit(IEnumerable<Peer> members) => _fingerprints = [.. members.Select(one => one.Contact?.Fingerprint).OfType<string>()];
+
+    public bool IsAdmitted(string fingerprint) => _fingerprints.Contains(fingerprint);
+
+    /// <summary>False if the request is malformed, or if the certificate is not that of the current member that it names.</summary>
+    public async Task<bool> RespondAsync(string fingerprint, byte[] bytes, Stream response, CancellationToken cancellation)
+    {
+        if (FetchRequest.TryRead(bytes) is not { } request || request.Values.Distinct().Count() < request.Values.Length)
+            return false;
+        // The files of a host that has just returned may still have erased values.
+        var (rows, members) = await holder.Chain.QueryAsync(request.Sender, request.Values, cancellation);
+        // No member is looked up by its fingerprint, so publishing another's gains nothing and blocks nobody.
+        if (!members.Any(member => member.Id == request.Reader && member.Contact?.Fingerprint == fingerprint))
+            return false;
+        var shelf = rows.Count == 0 ? null : (await holder.HoldingOfAsync(request.Sender, cancellation)).Shelf;
+        var buffer = ArrayPool<byte>.Shared.Rent(Commitment.ChunkBytes);
+        var (name, file, used) = ("", new ValueFile(null), 0);
+        try
+        {
+            foreach (var id in request.Values)
+            {
+                var row = rows.GetValueOrDefault(id) is { } known && known.IsFor(request.Reader) ? known : null;
+                if (row is not null && Shelf.NameOf(id, row.Length) is var next && next != name)
+                {
+                    file.Dispose();
+                    (name, file) = (next, shelf!.Open(next));
+                }
+
+                var left = row is not null && file.Has(row) ? Commitment.SaltBytes + row.Length : 0;
+                await MakeRoomAsync();
+                buffer[used++] = left > 0 ? (byte)1 : (byte)0;
+                for (var source = left > 0 ? file.SeekTo(id) : null; left > 0;)
+                {
+                    await MakeRoomAsync();
+                    var count = Math.Min(left, Commitment.ChunkBytes - used);
+                    source!.ReadExactly(buffer, used, count);
+                    (used, left) = (used + count, left - count);
+                }
+            }
+
+            await response.WriteAsync(buffer.AsMemory(0, used), cancellation);
+            return true;
+        }
+        finally
+        {
+            file.Dispose();
+            ArrayPool<byte>.Shared.Return(buffer, clearArray: true);
+        }
+
+        async ValueTask MakeRoomAsync()
+        {
+            if (used < Commitment.ChunkBytes)
+                return;
+            await response.WriteAsync(buffer.AsMemory(0, used), cancellation);
+            used = 0;
+        }
+    }
+}

@@ -1,0 +1,155 @@
+using System.Buffers;
+using System.Text;
+using HotStuff.Consensus;
+using HotStuff.Typed;
+
+namespace HotStuff.PrivateValues.Tests;
+
+/// <summary>Members with real directories on a chain in memory, which a test can take back as a restore does.</summary>
+internal sealed class ValueWorld : IAsyncDisposable
+{
+    private readonly TemporaryDirectory _directory = new();
+    private readonly List<ValueMember> _members = [];
+
+    public ValueWorld() => Chain = new InMemoryClient(Machine, clock: Clock);
+
+    public TestClock Clock { get; } = new();
+
+    public Rules Machine { get; } = new();
+
+    public InMemoryClient Chain { get; }
+
+    public long History { get; private set; }
+
+    public string PathOf(string name) => _directory.File(name);
+
+    /// <summary>The top folders that have a text.</summary>
+    public string[] PlacesOf(string text) => [.. Marker.FilesWith(text, _directory.Path).Select(file => file.Split('/')[0]).Distinct()];
+
+    /// <summary>Starts a member on its directory, in place of its earlier host.</summary>
+    public async Task<ValueMember> StartAsync(string name, IValueNetwork? network = null, bool hasBackup = false)
+    {
+        await StopAsync(name);
+        var own = new DiskFiles(PathOf(name));
+        own.Prepare();
+        IValueFiles files = hasBackup ? new MirroredFiles(own, new DiskFiles(PathOf($"{name}-backup")), PathOf($"{name}-backup")) : own;
+        var member = new ValueMember(name, new Holder(new Restorable(Chain.As(name), this), files, network ?? new MemoryNetwork()));
+        _members.Add(member);
+        member.Contact = await member.Synchronizer.ListenAsync(CancellationToken.None);
+        await member.Holder.Chain.SendAsync(new PublishPrivateContact(member.Contact), CancellationToken.None);
+        return member;
+    }
+
+    public async Task StopAsync(string name)
+    {
+        foreach (var member in _members.Where(member => member.Name == name))
+            await member.Holder.Network.DisposeAsync();
+        _members.RemoveAll(member => member.Name == name);
+    }
+
+    public async Task SettleAsync()
+    {
+        for (var round = 0; round < 3; round++)
+        {
+            foreach (var member in _members)
+                await member.WorkAsync();
+        }
+    }
+
+    public byte[] Backup()
+    {
+        var snapshot = new ArrayBufferWriter<byte>();
+        ((IStateMachine)Machine).Snapshot(snapshot);
+        return snapshot.WrittenSpan.ToArray();
+    }
+
+    public void Restore(byte[] backup)
+    {
+        ((IStateMachine)Machine).Restore(backup);
+        History++;
+    }
+
+    /// <summary>Makes a folder's files older than any registration in flight.</summary>
+    public void Age(string folder) => Array.ForEach(
+        Directory.GetFiles(PathOf(folder), "*", SearchOption.AllDirectories), file => File.SetLastWriteTimeUtc(file, DateTime.UtcNow.AddHours(-1)));
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var member in _members)
+            await member.Holder.Network.DisposeAsync();
+        _directory.Dispose();
+    }
+
+    public sealed record Keep(PrivateValue Value) : ICommand;
+
+    public sealed class Rules : TypedStateMachine
+    {
+        public PrivateValueTable Values { get; } = new();
+
+        public static void Apply(Keep keep) => _ = keep;
+    }
+
+    private sealed class Restorable(InMemoryClient inner, ValueWorld world) : IHotStuffClient
+    {
+        public ClientStatistics Statistics => inner.Statistics;
+
+        public int MaxCommandBytes => inner.MaxCommandBytes;
+
+        public ClientCapabilities Capabilities => inner.Capabilities;
+
+        public long History => world.History;
+
+        public ValueTask<CommandResult> SubmitAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
+            inner.SubmitAsync(command, cancellationToken);
+
+        public Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
+            inner.ReadAsync(command, cancellationToken);
+
+        public ValueTask SubmitManyAsync(
+            ReadOnlyMemory<ReadOnlyMemory<byte>> commands, IResultSink sink, long tag = 0, CancellationToken cancellationToken = default) =>
+            inner.SubmitManyAsync(commands, sink, tag, cancellationToken);
+
+        public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, CancellationToken cancellationToken = default) =>
+            inner.QueryAsync(query, cancellationToken);
+
+        public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellationToken = default) =>
+            inner.QueryAsync(query, atLeast, cancellationToken);
+
+        public Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout, CancellationToken cancellationToken = default) =>
+            inner.StatusAsync(includeDigest, timeout, cancellationToken);
+
+        public ValueTask DisposeAsync() => inner.DisposeAsync();
+    }
+}
+
+internal sealed class ValueMember(string name, Holder holder)
+{
+    public string Name => name;
+
+    public string Id => TestAuthorities.OwnerOf(name);
+
+    public Holder Holder => holder;
+
+    public Synchronizer Synchronizer { get; } = new(holder);
+
+    public PrivateValueClient Client { get; } = new(() => Task.FromResult(holder), patience: TimeSpan.Zero);
+
+    public Contact Contact { get; set; } = null!;
+
+    public string Problems => string.Join('\n', Synchronizer.Jobs.Select(job => job.Trouble?.Problem).OfType<string>());
+
+    public async Task WorkAsync()
+    {
+        await Synchronizer.PollAsync(isPatient: false, CancellationToken.None);
+        await Synchronizer.WhenIdle.Soon();
+    }
+
+    public Task<PrivateValue> ShareAsync(string text, string readers, int length = 100, DateTimeOffset? eraseAt = null, string? request = null) =>
+        Client.ShareAsync(new MemoryStream(Encoding.ASCII.GetBytes(text.PadRight(length))), readers.Split(','), eraseAt, request);
+
+    public async Task<string> OpenAsync(PrivateValue value)
+    {
+        using var reader = new StreamReader(await Client.OpenAsync(value));
+        return (await reader.ReadToEndAsync()).TrimEnd();
+    }
+}

@@ -1,0 +1,299 @@
+using System.Net;
+using System.Text.Json;
+using Depot;
+using Xunit.Abstractions;
+
+namespace HotStuff.PrivateValues.Tests;
+
+/// <summary>Four processes of tests/Depot. Each lot's values repeat a marker, for which the tests search all files of all members.</summary>
+[Trait("Run", "long")]
+public sealed class ConsortiumTests : IDisposable
+{
+    private readonly TemporaryDirectory _directory = new();
+    private readonly DepotMember[] _members;
+    private readonly ITestOutputHelper _output;
+
+    public ConsortiumTests(ITestOutputHelper output)
+    {
+        _output = output;
+        _members = [.. new[] { "alpha", "beta", "delta", "gamma" }.Select((name, i) => new DepotMember(_directory.Path, name, i))];
+    }
+
+    private DepotMember Alpha => _members[0];
+
+    private DepotMember Beta => _members[1];
+
+    private DepotMember Delta => _members[2];
+
+    private DepotMember Gamma => _members[3];
+
+    public void Dispose()
+    {
+        foreach (var member in _members)
+        {
+            member.Dispose();
+            foreach (var line in member.Log.Split('\n').Where(line => line.Contains("private values:", StringComparison.Ordinal)).Distinct())
+                _output.WriteLine($"{member.Name}: {line.Trim()}");
+        }
+
+        _directory.Dispose();
+    }
+
+    [Fact]
+    public async Task Many_values_and_a_file_reach_a_reader_that_was_down_and_no_file_has_them_after_their_erasure()
+    {
+        var count = TestDepth.Of(100_000);
+        await FoundAsync();
+        Gamma.Kill();
+        var (small, file) = (await ShareAsync(Alpha, "gamma", count, bytes: 100), await ShareAsync(Alpha, "gamma", 1, bytes: 2_000_000));
+        Assert.Equal(new Counts(count, Erased: 0, Undelivered: count, Held: count), await CountAsync(small));
+
+        // The reader dies again in the middle of its catch-up.
+        await Gamma.StartAsync();
+        await Eventually.Holds(() => Directory.EnumerateFiles(Gamma.PathOf("data-private"), "*.pack", SearchOption.AllDirectories).Any());
+        Gamma.Kill();
+        await Gamma.StartAsync();
+        await WhenAsync(small, counts => counts == new Counts(count, 0, 0, 2 * count));
+        await WhenAsync(file, counts => counts.Held == 2);
+
+        Assert.EndsWith($"{count - 1:D10}", await OpenAsync(Gamma, small, count - 1), StringComparison.Ordinal);
+        Assert.Equal(2_000_000, (await OpenAsync(Gamma, file)).Length);
+        await OpenAsync(Beta, file, expected: HttpStatusCode.Forbidden);
+        await Delta.OnChainAsync("backup", "monday.backup", "--key", Delta.KeyFile);
+        string[] holders = ["alpha/backup-private", "alpha/data-private", "gamma/backup-private", "gamma/data-private"];
+        Assert.All([small, file], lot => Assert.Equal(holders, PlacesOf(lot.Marker)));
+        // The same search finds public data in the chain's files.
+        Assert.Superset(new HashSet<string> { "beta/archive", "beta/data", "delta/monday.backup" }, PlacesOf(file.Name).ToHashSet());
+
+        Gamma.Kill();
+        await Alpha.CallAsync(HttpMethod.Delete, $"lots/{file.Name}/0");
+        await Beta.CallAsync(HttpMethod.Delete, $"lots/{small.Name}");
+        Alpha.Kill();
+        await Task.WhenAll(Alpha.StartAsync(), Gamma.StartAsync());
+        await CheckErasedAsync(small, file);
+        await OpenAsync(Gamma, file, expected: HttpStatusCode.Gone);
+        await AllAsync(member => member.StopAsync());
+        Assert.Empty(PlacesOf(small.Marker).Concat(PlacesOf(file.Marker)));
+    }
+
+    [Fact]
+    public async Task Values_and_erasures_survive_a_false_holder_lost_disks_new_keys_a_restore_and_a_removal()
+    {
+        await FoundAsync();
+        var kept = await DeliverAsync(Alpha, "beta,gamma");
+
+        await CheckFalseHolderAsync();
+        await CheckLostDisksAsync(kept);
+        await ReplaceKeysAsync();
+        await CheckRestoreAsync(kept);
+        await CheckRemovalAsync();
+
+        Assert.Contains(kept.Marker, await OpenAsync(Beta, kept), StringComparison.Ordinal);
+    }
+
+    /// <summary>Alpha alters its files while gamma is down. Only one of the two lots has another holder.</summary>
+    private async Task CheckFalseHolderAsync()
+    {
+        Gamma.Kill();
+        var (common, altered) = (await ShareAsync(Alpha, "beta,gamma", 1, bytes: 100_000), await ShareAsync(Alpha, "gamma", 1));
+        await OpenAsync(Beta, common);
+        foreach (var file in new[] { common, altered }.SelectMany(lot => Marker.FilesWith(lot.Marker, Alpha.PathOf("data-private"))))
+        {
+            await using var stream = File.OpenWrite(Alpha.PathOf($"data-private/{file}"));
+            stream.Seek(-1, SeekOrigin.End);
+            stream.WriteByte((byte)'!');
+        }
+
+        var later = await ShareAsync(Alpha, "gamma", 10);
+        await Gamma.StartAsync();
+
+        await WhenAsync(common, counts => counts.Held == 3);
+        await WhenAsync(later, counts => counts.Undelivered == 0);
+        var id = JsonElement.Parse(await Beta.CallAsync(HttpMethod.Get, $"lots/{altered.Name}/0/value")).GetProperty("id").GetString();
+        await Eventually.Holds(() => Gamma.Log.Contains($"alpha has sent bytes for {id} that do not match", StringComparison.Ordinal));
+        Assert.Equal("Degraded", await Gamma.CallAsync(HttpMethod.Get, "health"));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await Gamma.TryCallAsync(HttpMethod.Get, $"lots/{altered.Name}/0")).Status);
+        Assert.False(Gamma.Holds(altered.Marker));
+
+        await Alpha.CallAsync(HttpMethod.Delete, $"lots/{altered.Name}/0");
+        await CheckErasedAsync(altered);
+        await Eventually.Holds(async () => await Gamma.CallAsync(HttpMethod.Get, "health") == "Healthy");
+    }
+
+    /// <summary>The sender loses all of its values, and later gets a copy of them back that has an erased one.</summary>
+    private async Task CheckLostDisksAsync(Lot kept)
+    {
+        var erased = await DeliverAsync(Alpha, "beta");
+        Alpha.Kill();
+        Directory.Move(Alpha.PathOf("data-private"), Alpha.PathOf("old-copy"));
+        Directory.Delete(Alpha.PathOf("backup-private"), recursive: true);
+        await Alpha.StartAsync();
+        await Eventually.Holds(() => Alpha.Holds(kept.Marker) && Alpha.Holds(erased.Marker));
+
+        await Beta.CallAsync(HttpMethod.Delete, $"lots/{erased.Name}");
+        await WhenAsync(erased, counts => counts.Held == 0);
+        Assert.Equal(["alpha/old-copy"], PlacesOf(erased.Marker));
+        Alpha.Kill();
+        Directory.Delete(Alpha.PathOf("data-private"), recursive: true);
+        Directory.Move(Alpha.PathOf("old-copy"), Alpha.PathOf("data-private"));
+        Age(Alpha);
+        await Alpha.StartAsync();
+        await Eventually.Holds(() => PlacesOf(erased.Marker).Length == 0);
+    }
+
+    private async Task CheckRestoreAsync(Lot kept)
+    {
+        var erased = await DeliverAsync(Alpha, "beta,gamma");
+        await Delta.OnChainAsync("backup", "monday.backup", "--key", Delta.KeyFile);
+        var lost = await DeliverAsync(Alpha, "beta");
+        Gamma.Kill();
+        await Beta.CallAsync(HttpMethod.Delete, $"lots/{erased.Name}");
+        await WhenAsync(erased, counts => counts.Held == counts.Values);
+        Array.ForEach(_members, member => member.Kill());
+        Assert.True(Gamma.Holds(erased.Marker) && Beta.Holds(lost.Marker));
+
+        // The sender has only its backup left, also of what it has erased.
+        Age(Alpha);
+        Directory.Delete(Alpha.PathOf("data-private"), recursive: true);
+        var backup = Delta.PathOf("monday.backup");
+        Array.ForEach(_members, member => Directory.Move(member.PathOf("data"), member.PathOf("lost-data")));
+        await AllAsync(member => member.OnChainAsync("restore", backup, "--data", "data", "--lost-chain"));
+        var file = Alpha.PathOf("epoch-2.json");
+        await Alpha.OnChainAsync(["epoch", "salvage", "--backup", backup, .. _members.SelectMany(Restored)]);
+        foreach (var member in new[] { Alpha, Beta, Gamma })
+            await member.OnChainAsync(["epoch", "approve", file, "--key", member.KeyFile, .. Restored(member), "--yes"]);
+        await AllAsync(member => member.OnChainAsync("restore", "--salvage", file, "--data", "data"));
+        await AllAsync(member => member.StartAsync());
+
+        await CheckErasedAsync(erased);
+        await Eventually.Holds(() => PlacesOf(lost.Marker).Length == 0);
+        Assert.Contains(kept.Marker, await OpenAsync(Alpha, kept), StringComparison.Ordinal);
+        await DeliverAsync(Gamma, "alpha");
+
+        static string[] Restored(DepotMember member) => ["--restored", File.ReadAllText(member.PathOf("data/restore.id")).Trim()];
+    }
+
+    /// <summary>Delta is removed while it is down, and its host then runs again.</summary>
+    private async Task CheckRemovalAsync()
+    {
+        var fromDelta = await DeliverAsync(Delta, "beta,gamma");
+        await Alpha.OnChainAsync("epoch", "draft", "--remove-member", Delta.PathOf("delta.member.json"));
+        await ApproveAsync("epoch-3.json");
+        var expiring = await DeliverAsync(Alpha, "delta", eraseAt: DateTimeOffset.UtcNow.AddSeconds(25));
+        Delta.Kill();
+        var missed = await ShareAsync(Alpha, "delta", 1);
+        await Alpha.OnChainAsync("epoch", "submit", "epoch-3.json");
+        await Eventually.Holds(async () => (await TryShareAsync(Alpha, "delta", 1)).Status == HttpStatusCode.BadRequest);
+        await Delta.StartAsync();
+
+        await Eventually.Holds(() => PlacesOf(expiring.Marker).Length == 0);
+        Assert.False(Delta.Holds(missed.Marker));
+        Gamma.Kill();
+        Directory.Delete(Gamma.PathOf("data-private"), recursive: true);
+        Directory.Delete(Gamma.PathOf("backup-private"), recursive: true);
+        await Gamma.StartAsync();
+        await Eventually.Holds(() => Gamma.Holds(fromDelta.Marker));
+        await Beta.CallAsync(HttpMethod.Delete, $"lots/{fromDelta.Name}");
+        await WhenAsync(fromDelta, counts => counts.Held == counts.Values);
+        Assert.Equal(["delta/backup-private", "delta/data-private"], PlacesOf(fromDelta.Marker));
+    }
+
+    /// <summary>A sender keeps a file that the chain does not know for a minute, because its command may be in flight.</summary>
+    private static void Age(DepotMember member)
+    {
+        foreach (var folder in new[] { "data-private", "backup-private" })
+        {
+            foreach (var file in Directory.GetFiles(member.PathOf(folder), "*", SearchOption.AllDirectories))
+                File.SetLastWriteTimeUtc(file, DateTime.UtcNow.AddHours(-1));
+        }
+    }
+
+    private static async Task<(Lot Lot, HttpStatusCode Status)> TryShareAsync(
+        DepotMember sender, string readers, int count, int bytes = 100, DateTimeOffset? eraseAt = null, Lot? again = null)
+    {
+        var lot = again ?? new Lot(Marker.New(), Marker.New());
+        var until = eraseAt is { } time ? $"&eraseAt={Uri.EscapeDataString($"{time:O}")}" : "";
+        var path = $"lots/{lot.Name}?count={count}&bytes={bytes}&text={lot.Marker}&readers={readers}{until}";
+        return (lot, (await sender.TryCallAsync(HttpMethod.Put, path)).Status);
+    }
+
+    private static async Task<Lot> ShareAsync(DepotMember sender, string readers, int count, int bytes = 100, DateTimeOffset? eraseAt = null)
+    {
+        var (lot, status) = await TryShareAsync(sender, readers, count, bytes, eraseAt);
+        if (status == HttpStatusCode.ServiceUnavailable)
+            await Eventually.Holds(async () => (status = (await TryShareAsync(sender, readers, count, bytes, eraseAt, lot)).Status) != HttpStatusCode.ServiceUnavailable);
+        Assert.Equal(HttpStatusCode.OK, status);
+        return lot;
+    }
+
+    private static Task<string> OpenAsync(DepotMember member, Lot lot, int number = 0, HttpStatusCode expected = HttpStatusCode.OK) =>
+        member.CallAsync(HttpMethod.Get, $"lots/{lot.Name}/{number}", expected);
+
+    private async Task<Lot> DeliverAsync(DepotMember sender, string readers, DateTimeOffset? eraseAt = null)
+    {
+        var lot = await ShareAsync(sender, readers, count: 20, eraseAt: eraseAt);
+        await WhenAsync(lot, counts => counts is { Values: 20, Undelivered: 0 });
+        return lot;
+    }
+
+    private async Task FoundAsync()
+    {
+        await AllAsync(member => member.RunAsync(
+            "member", "create", member.Name, "--host", "127.0.0.1", "--authority", "--base-port", $"{FreePorts.BasePort(2)}"));
+        var files = _members.Select(member => member.PathOf($"{member.Name}.member.json"));
+        await Alpha.RunAsync(["member", "assemble", .. files, "--chain", "depot", "--machine", "depot", "--state-machine-version", "1"]);
+        foreach (var member in _members[1..])
+            File.Copy(Alpha.PathOf("genesis.json"), member.PathOf("genesis.json"));
+        await AllAsync(async member =>
+        {
+            await member.RunAsync("member", "check", "genesis.json");
+            await member.GrantAsync("authority.key");
+            await member.StartAsync();
+        });
+        await AllAsync(member => member.CallAsync(HttpMethod.Get, "lots/none"));
+    }
+
+    // A sender's key and a reader's key.
+    private async Task ReplaceKeysAsync()
+    {
+        await Alpha.OnChainAsync(
+            "epoch", "draft",
+            "--replace-authority", $"alpha={await Alpha.CreateKeyAsync("new.key")}", "--replace-authority", $"gamma={await Gamma.CreateKeyAsync("new.key")}");
+        await ApproveAsync("epoch-1.json");
+        await Alpha.GrantAsync("new.key");
+        await Gamma.GrantAsync("new.key");
+        await Alpha.OnChainAsync("epoch", "submit", "epoch-1.json");
+        // Commands are denied until a host has switched to its new grant.
+        await AllAsync(member => Eventually.Holds(async () =>
+            (await member.TryCallAsync(HttpMethod.Post, "plain?count=1")).Status == HttpStatusCode.OK));
+    }
+
+    private async Task ApproveAsync(string file)
+    {
+        foreach (var member in new[] { Alpha, Beta, Gamma })
+            await member.OnChainAsync("epoch", "approve", Alpha.PathOf(file), "--key", member.KeyFile, "--yes");
+    }
+
+    private async Task CheckErasedAsync(params Lot[] lots)
+    {
+        foreach (var lot in lots)
+        {
+            await WhenAsync(lot, counts => counts is { Values: > 0, Held: 0 } && counts.Erased == counts.Values);
+            Assert.Empty(PlacesOf(lot.Marker));
+        }
+    }
+
+    private async Task<Counts> CountAsync(Lot lot) =>
+        JsonSerializer.Deserialize<Counts>(await Beta.CallAsync(HttpMethod.Get, $"lots/{lot.Name}"), JsonSerializerOptions.Web)!;
+
+    private Task WhenAsync(Lot lot, Func<Counts, bool> holds, [System.Runtime.CompilerServices.CallerLineNumber] int line = 0) =>
+        Eventually.Holds(async () => holds(await CountAsync(lot)), $"the counts in line {line}");
+
+    /// <summary>The members' folders and files that have a text.</summary>
+    private string[] PlacesOf(string marker) =>
+        [.. Marker.FilesWith(marker, _directory.Path).Select(file => string.Join('/', file.Split('/').Take(2))).Distinct()];
+
+    private Task AllAsync(Func<DepotMember, Task> action) => Task.WhenAll(_members.Select(action));
+
+    private sealed record Lot(string Name, string Marker);
+}
