@@ -15,6 +15,7 @@ internal sealed class SkippingCursor(IEntryCursor below, EmptyRanges ranges, Ent
     // A seek costs about as much as this many steps.
     private const int SeekSteps = 32;
 
+    private readonly ScanPosition _passed = new();
     private bool _isDescending;
 
     // The bound at which the scan ends.
@@ -22,9 +23,6 @@ internal sealed class SkippingCursor(IEntryCursor below, EmptyRanges ranges, Ent
 
     // The next range before the limit. The cursor below stops when it reaches this range.
     private EmptyRanges.KeyRange? _ahead;
-
-    // A buffer for the lowest key above the current one.
-    private byte[] _successor = [];
 
     public bool IsValid => below.IsValid;
 
@@ -50,14 +48,9 @@ internal sealed class SkippingCursor(IEntryCursor below, EmptyRanges ranges, Ent
 
     public void Next()
     {
-        var length = Key.Length + 1;
-        if (_successor.Length < length)
-            _successor = new byte[2 * length];
-        Key.CopyTo(_successor);
-        _successor[length - 1] = 0;
+        _passed.Pass(Key, _isDescending);
         below.Next();
-        // Ranges exclude their end, so the way down starts at the key itself.
-        Settle(_successor.AsSpan(0, _isDescending ? length - 1 : length));
+        Settle(_passed.Bound);
     }
 
     public void Dispose() => below.Dispose();

@@ -7,16 +7,10 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
     private const int MaxReusedEntries = 32;
     private const int MaxReusedBytes = 64 * 1024;
 
+    private readonly Scans _scans = new();
     private Use _use;
     private EntryTable? _changes;
     private EntryTable? _emptied;
-
-    // All scans share one cursor, which is closed when the command ends. An abandoned scan would otherwise pin database files.
-    private IEntryCursor? _cursor;
-
-    // The cursor's current key. It is the array instance that the scan holds, so a scan can tell whether the cursor has moved. Null after a
-    // change.
-    private byte[]? _position;
 
     // The overlay's earlier entries for the writes of the running attempt. A null value is a removal.
     private Stack<(byte[] Key, bool Existed, byte[]? Value)>? _overwritten;
@@ -46,8 +40,8 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
             if (_use != Use.Command)
                 throw new InvalidOperationException("The state can be changed only during a command.");
             if (_changes is null)
-                CloseCursor();
-            _position = null;
+                _scans.Close();
+            _scans.NoteWrite();
             return _changes ??= _emptied ?? new EntryTable();
         }
     }
@@ -84,7 +78,7 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
 
     public void Commit()
     {
-        CloseCursor();
+        _scans.Close();
         if (_changes is null)
             return;
         using var change = _changes.OpenCursor();
@@ -143,7 +137,7 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
         }
         catch
         {
-            CloseCursor();
+            _scans.Close();
             foreach (var (key, existed, value) in overwritten)
             {
                 if (!existed)
@@ -163,15 +157,15 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
     }
 
     public IEnumerable<KeyValuePair<byte[], byte[]>> Scan(ReadOnlySpan<byte> first, ReadOnlySpan<byte> limit) =>
-        Enumerate(first.ToArray(), limit.IsEmpty ? null : limit.ToArray(), isDescending: false);
+        _scans.Enumerate(OpenCursor, first.ToArray(), limit.IsEmpty ? null : limit.ToArray(), isDescending: false);
 
     /// <summary>Enumerates the entries of <see cref="Scan"/> in descending order. The limit must not be empty.</summary>
     public IEnumerable<KeyValuePair<byte[], byte[]>> ScanDown(ReadOnlySpan<byte> first, ReadOnlySpan<byte> limit) =>
-        Enumerate(first.ToArray(), limit.ToArray(), isDescending: true);
+        _scans.Enumerate(OpenCursor, first.ToArray(), limit.ToArray(), isDescending: true);
 
     public void Undo()
     {
-        CloseCursor();
+        _scans.Close();
         if (_changes is null)
             return;
         _emptied = _changes is { Count: <= MaxReusedEntries, Bytes: <= MaxReusedBytes } ? _changes : null;
@@ -179,35 +173,10 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
         _changes = null;
     }
 
-    private IEnumerable<KeyValuePair<byte[], byte[]>> Enumerate(byte[] first, byte[]? limit, bool isDescending)
-    {
-        byte[]? last = null;
-        while (true)
-        {
-            var cursor = _cursor ??= _changes is null
-                ? Entries.OpenCursor()
-                : _changes.OpenCursorOver(Entries.OpenCursor(), new EmptyRanges());
-            if (last is not null && last == _position)
-                cursor.Next();
-            else if (isDescending)
-                cursor.SeekDown(last ?? limit, first);
-            else
-                cursor.Seek(last is null ? first : [.. last, 0], limit);
-            _position = null;
-            if (!cursor.IsValid)
-                yield break;
-            _position = last = cursor.Key.ToArray();
-            yield return new KeyValuePair<byte[], byte[]>(cursor.Key.ToArray(), cursor.Value.ToArray());
-        }
-    }
+    private IEntryCursor OpenCursor() =>
+        _changes is null ? Entries.OpenCursor() : _changes.OpenCursorOver(new SteppingCursor(Entries.OpenCursor()), new EmptyRanges());
 
     private void Remember(ReadOnlySpan<byte> key) => _overwritten?.Push(Changes.TryFind(key, out var change)
         ? (key.ToArray(), true, change.IsRemoval ? null : change.Value.ToArray())
         : (key.ToArray(), false, null));
-
-    private void CloseCursor()
-    {
-        _cursor?.Dispose();
-        (_cursor, _position) = (null, null);
-    }
 }

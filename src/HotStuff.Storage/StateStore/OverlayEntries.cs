@@ -138,7 +138,11 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
 
         public void Next() => Move(Step.Next, [], bound: null);
 
-        public void Dispose() => cursor.Dispose();
+        public void Dispose()
+        {
+            owner._recent.Scanning = null;
+            cursor.Dispose();
+        }
 
         private void Move(Step step, ReadOnlySpan<byte> key, byte[]? bound)
         {
@@ -151,9 +155,11 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
                     cursor.SeekDown(key, bound!);
                 else
                     cursor.Next();
+                owner._recent.Scanning = cursor;
             }
             catch (Exception exception)
             {
+                owner._recent.Scanning = null;
                 owner.Fail(exception);
                 throw;
             }

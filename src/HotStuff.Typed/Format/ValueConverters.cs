@@ -96,6 +96,13 @@ internal sealed class OffsetConverter : JsonConverter<DateTimeOffset>
 
     public override DateTimeOffset Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {
+        // A stored time needs no string.
+        if (reader is { TokenType: JsonTokenType.String, ValueIsEscaped: false, ValueSpan: [.., (byte)'+', _, _, (byte)':', _, _] }
+            && reader.TryGetDateTimeOffset(out var time))
+        {
+            return time;
+        }
+
         RequireOffset(reader.GetString());
         return reader.GetDateTimeOffset();
     }

@@ -26,6 +26,7 @@ internal abstract class KeyFormat
     public static KeyFormat Of(Type type, int depth = 0) => Type.GetTypeCode(type) switch
     {
         TypeCode.String => new Text(),
+        _ when type == typeof(long) => new Number(type, key => (long)key, number => number),
         TypeCode.Boolean or TypeCode.Char or (>= TypeCode.SByte and <= TypeCode.Int64) => new Number(
             type,
             key => Convert.ToInt64(key, CultureInfo.InvariantCulture),

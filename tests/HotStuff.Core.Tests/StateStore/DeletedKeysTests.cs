@@ -113,6 +113,85 @@ public sealed class DeletedKeysTests : IDisposable
         });
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_loop_that_writes_and_scans_moves_once_in_the_database_for_each_of_its_rows(bool isDescending)
+    {
+        const int Count = 2_000;
+        FillAndDelete("database");
+        Run(() => UpdateAll(first: Deleted));
+
+        // Some rows displace each other in the cache.
+        Assert.InRange(StepsOf(() => Run(() => UpdateAll(first: Deleted + Count))), Count, Count + (Count / 3));
+
+        void UpdateAll(int first)
+        {
+            var (from, limit, visited) = (Key(first), Key(first + Count), 0);
+            foreach (var (key, row) in isDescending ? _state.ScanDown(from, limit) : _state.Scan(from, limit))
+            {
+                Assert.Equal(row, _state.Find(key));
+                _state.Put(key, "changed"u8);
+                if (++visited % 100 == 0)
+                    Assert.Equal(2, _state.Scan(Key(Rows - 2), Key(Rows)).Count());
+            }
+
+            Assert.Equal(Count, visited);
+            _state.AppendChanges(checksum: 0);
+        }
+    }
+
+    [Fact]
+    public void Interleaved_scans_follow_the_writes_between_their_steps()
+    {
+        var (random, expected) = (new Random(1), new SortedSet<int>(Enumerable.Range(0, 300)));
+        Run(() => expected.ToList().ForEach(number => _state.Put(Key(number), [])));
+        WriteBatch();
+
+        Run(() =>
+        {
+            var scans = new (IEnumerator<KeyValuePair<byte[], byte[]>>? Entries, int Last)[6];
+            for (var step = 0; step < 3_000; step++)
+            {
+                var number = random.Next(step % 2 == 0 ? 2 : scans.Length);
+                var sign = number % 2 == 0 ? 1 : -1;
+                ref var scan = ref scans[number];
+                if (scan.Entries is null)
+                    scan = sign > 0 ? (_state.Scan([], []).GetEnumerator(), -1) : (_state.ScanDown([], [0xff]).GetEnumerator(), 400);
+                var last = scan.Last;
+                var next = expected.Where(one => sign * one > sign * last).Select(one => (int?)one).MinBy(one => sign * one);
+                Assert.Equal(next, scan.Entries!.MoveNext() ? NumberOf(scan.Entries.Current.Key) : null);
+                scan = next is null ? default : (scan.Entries, next.Value);
+                var near = Math.Clamp(scan.Last + random.Next(-3, 4), 0, 299);
+                if (random.Next(3) == 0 && expected.Remove(near))
+                    _state.Delete(Key(near));
+                else if (random.Next(2) == 0 && expected.Add(near))
+                    _state.Put(Key(near), []);
+            }
+        });
+    }
+
+    [Fact]
+    public void Cached_reads_stay_right_when_the_cache_wraps_around_and_after_a_write_batch()
+    {
+        var (random, versions) = (new Random(1), new byte[1_500]);
+        for (var step = 0; step < 12_000; step++)
+        {
+            if (step % 6_000 == 0)
+            {
+                for (var changed = 0; changed < versions.Length; changed++)
+                    _entries.Put(Key(2 * changed), ValueOf(changed, ++versions[changed]));
+                WriteBatch();
+            }
+
+            var number = random.Next(2 * versions.Length);
+            Assert.Equal(number % 2 == 0, _entries.TryGet(Key(number), out var value));
+            Assert.True(value.SequenceEqual(number % 2 == 0 ? ValueOf(number / 2, versions[number / 2]) : []));
+        }
+
+        static byte[] ValueOf(int number, byte version) => [version, .. new byte[number * 12], .. Key(number)];
+    }
+
     [Fact]
     public void Only_the_most_recently_used_ranges_are_remembered()
     {
