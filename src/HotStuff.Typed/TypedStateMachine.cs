@@ -252,6 +252,7 @@ public abstract class TypedStateMachine
     }
 
     /// <summary>Generates an id that is the same on all replicas. A leader can predict it, so do not use it as a secret.</summary>
+    /// <remarks>From typed format 5, it is a UUID of version 7: it reveals <see cref="Now"/>, and ids of later times sort later.</remarks>
     protected Guid NewId() => State.NewId();
 
     /// <summary>

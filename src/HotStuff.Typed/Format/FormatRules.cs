@@ -19,6 +19,8 @@ internal class FormatRules(MachineState state, StoredResponses responses)
 
     public virtual bool HasInvariantCulture => true;
 
+    public virtual bool HasIdsInTimeOrder => true;
+
     public virtual bool AllowsSecondWithin => false;
 
     /// <summary>See <see cref="BlockRoom"/>. A chain in memory has no host that would add the further blocks.</summary>

@@ -133,8 +133,11 @@ internal sealed class MachineState
         _context.FillRandom(seed[..Digest.Size]);
         BinaryPrimitives.WriteInt32BigEndian(seed[Digest.Size..], _ids++);
         SHA256.HashData(seed, seed);
-        // Version 8 and the variant of RFC 9562.
-        seed[6] = (byte)((seed[6] & 0x0f) | 0x80);
+        // With the time first, new rows lie together, so that a checkpoint and a compaction rewrite less of their table.
+        if (Format.HasIdsInTimeOrder)
+            OwnKeys.BytesOf(_clock.Time).AsSpan(2).CopyTo(seed);
+        // Version 7 or 8, and the variant of RFC 9562.
+        seed[6] = (byte)((seed[6] & 0x0f) | (Format.HasIdsInTimeOrder ? 0x70 : 0x80));
         seed[8] = (byte)((seed[8] & 0x3f) | 0x80);
         return new Guid(seed[..16], bigEndian: true);
     }

@@ -7,6 +7,8 @@ internal class Format4Rules(MachineState state, StoredResponses responses) : For
 
     public override bool HasInvariantCulture => false;
 
+    public override bool HasIdsInTimeOrder => false;
+
     public override bool AllowsSecondWithin => true;
 
     public override bool BoundsBlocks => false;

@@ -178,6 +178,26 @@ public class CommandTests
         Assert.Equal("no Ask", machine.WhyDenied(mallory, query, isQuery: true));
     }
 
+    [Theory]
+    [InlineData(4, 8)]
+    [InlineData(5, 7)]
+    public void From_typed_format_5_ids_begin_with_their_time(int format, int version)
+    {
+        var chain = new ClubChain(new Numbering(), format);
+
+        var ids = Enumerable.Range(0, 20).SelectMany(_ => chain.Send(new Do()).Trim('"').Split(' ')).ToList();
+
+        Assert.Equal(40, ids.Distinct().Count());
+        Assert.All(ids, id => Assert.Equal(version, Guid.Parse(id).Version));
+        Assert.Equal(format == 5, ids.Index().All(one => one.Item.Replace("-", "", StringComparison.Ordinal)
+            .StartsWith($"{Start + (1_000 * (1 + (one.Index / 2))):x12}", StringComparison.Ordinal)));
+    }
+
+    private sealed class Numbering : TypedStateMachine
+    {
+        public string Apply(Do command) => $"{NewId()} {NewId()}";
+    }
+
     private sealed class Ticking : TypedStateMachine
     {
         private readonly Table<Guid, bool> _runs = new("runs");
