@@ -17,8 +17,9 @@ public sealed class TestKitException : HotStuffException
 }
 
 /// <summary>
-/// Finds commands on which replicas would diverge. Runs each command and query a second time, on a state machine just restored from a
-/// snapshot, and throws a <see cref="TestKitException"/> if the response or the state differs. Pass it to an <c>InMemoryClient</c>.
+/// Finds commands on which replicas would diverge. Runs each command and query a second time, on a new state machine that has only the
+/// replicated state, and throws a <see cref="TestKitException"/> if the response or the state differs. Pass it to an
+/// <c>InMemoryClient</c>.
 /// </summary>
 /// <remarks>
 /// Both runs are in one process, so this class cannot detect a dependence on string hash codes or the machine's culture. The analyzer finds
@@ -41,15 +42,18 @@ public sealed class RunTwice(Func<IStateMachine> create) : IStateMachine, IExpla
     /// <inheritdoc/>
     public void Apply(in CommandContext context, ReadOnlySpan<byte> command, IBufferWriter<byte> result)
     {
-        var copy = Restored();
+        var (copy, showsOwn) = (Copy(), _machine is not IExplainedMachine);
         var (first, second) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
-        var (own, other) = (Watch(_machine), Watch(copy));
+        var own = Watch(_machine);
         _machine.Apply(context, command, first);
-        LetClocksMove();
-        copy.Apply(context, command, second);
-        var showsOwn = _machine is not IExplainedMachine;
-        var (wrote, copyWrote) = (own?.Take(showsOwn), other?.Take(showsOwn));
+        if (own is not null && StoreToShare(copy) is { } store)
+            store.Stored = own.Earlier();
+        var wrote = own?.Take(showsOwn);
         own?.Detach();
+        LetClocksMove();
+        var other = Watch(copy);
+        copy.Apply(context, command, second);
+        var copyWrote = other?.Take(showsOwn);
         if (!first.WrittenSpan.SequenceEqual(second.WrittenSpan))
             throw Differs(command, $"it returned {Result(command, first.WrittenSpan)}, and then {Result(command, second.WrittenSpan)}");
         if (wrote != copyWrote)
@@ -66,7 +70,7 @@ public sealed class RunTwice(Func<IStateMachine> create) : IStateMachine, IExpla
     public void Query(in QueryContext context, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
     {
         var (first, second) = (new ArrayBufferWriter<byte>(), new ArrayBufferWriter<byte>());
-        var copy = Restored();
+        var copy = Copy();
         _machine.Query(context, query, first);
         LetClocksMove();
         copy.Query(context, query, second);
@@ -103,12 +107,25 @@ public sealed class RunTwice(Func<IStateMachine> create) : IStateMachine, IExpla
         return snapshot.WrittenSpan;
     }
 
-    private IStateMachine Restored()
+    // Copying the entries for each command would make a test's time quadratic. A snapshot format of the user's needs that test, though.
+    private static EntryStore? StoreToShare(IStateMachine machine) =>
+        machine is IStoredMachine { Store: { Format: KeyValueFormat } store } ? store : null;
+
+    private IStateMachine Copy()
     {
         var copy = create();
         if (ReferenceEquals(copy, _machine))
             throw new InvalidOperationException("RunTwice needs a new state machine from each call of its function.");
-        copy.Restore(SnapshotOf(_machine));
+        if ((StoreToShare(_machine), StoreToShare(copy)) is ({ } own, { } other))
+        {
+            own.SaveLedger();
+            other.Stored = new LayeredEntries(new EntryTable(), own.Stored);
+        }
+        else
+        {
+            copy.Restore(SnapshotOf(_machine));
+        }
+
         return copy;
     }
 

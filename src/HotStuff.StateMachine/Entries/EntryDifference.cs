@@ -8,8 +8,14 @@ internal sealed class EntryDifference : IEntries
 {
     private const int MaxShown = 3;
 
+    // Creating a table costs more than clearing the entries of a typical command.
+    private const int MaxReusedEntries = 32;
+    private const int MaxReusedBytes = 64 * 1024;
+
     private readonly EntryStore _store;
+    private ArrayBufferWriter<byte> _changes = new();
     private EntryTable _before = new();
+    private bool _isShared;
 
     public EntryDifference(EntryStore store)
     {
@@ -26,9 +32,11 @@ internal sealed class EntryDifference : IEntries
     /// <param name="showsOwn">
     /// Whether the text includes keys that start with 0, under which a typed state machine keeps its internal data.
     /// </param>
-    public (string Shown, string Digest) Take(bool showsOwn)
+    /// <param name="isBrief">Whether only the digest is needed.</param>
+    public (string Shown, string Digest) Take(bool showsOwn, bool isBrief = false)
     {
-        var (shown, all) = (new List<string>(), new ArrayBufferWriter<byte>());
+        var shown = new List<string>();
+        _changes.ResetWrittenCount();
         using var before = _before.OpenCursor();
         // Skips the ledger, which is not written by each command. The trailers show who has paid.
         for (before.Seek([0]); before.IsValid; before.Next())
@@ -36,15 +44,30 @@ internal sealed class EntryDifference : IEntries
             var exists = Wrapped.TryGet(before.Key, out var value);
             if (exists ? !before.IsRemoval && value.SequenceEqual(before.Value) : before.IsRemoval)
                 continue;
-            KeyValueFormat.Instance.WriteEntry(before.Key, value, all);
-            all.Write([exists ? (byte)1 : (byte)0]);
+            KeyValueFormat.Instance.WriteEntry(before.Key, value, _changes);
+            _changes.Write([exists ? (byte)1 : (byte)0]);
+            if (isBrief || shown.Count == MaxShown || (!showsOwn && before.Key[0] == 0))
+                continue;
             _store.Entries.TryGet(before.Key, out value);
-            if (shown.Count < MaxShown && (showsOwn || before.Key[0] != 0) && Show(before.Key, exists, value, showsOwn) is { } entry)
+            if (Show(before.Key, exists, value, showsOwn) is { } entry)
                 shown.Add(entry);
         }
 
-        _before = new EntryTable();
-        return (shown.Count == 0 ? "no row" : string.Join(" and ", shown), Digest.Of(all.WrittenSpan).ToString());
+        var digest = Digest.Of(_changes.WrittenSpan);
+        if (_isShared || _before.Count > MaxReusedEntries || _before.Bytes + _changes.Capacity > MaxReusedBytes)
+            (_before, _changes, _isShared) = (new(), new(), false);
+        _before.Clear();
+        return (shown.Count == 0 ? "no row" : string.Join(" and ", shown), digest.ToString());
+    }
+
+    /// <summary>
+    /// The entries as they were before the changes that <see cref="Take"/> has not returned yet. Write to them only after that call.
+    /// </summary>
+    public IEntries Earlier()
+    {
+        _store.SaveLedger();
+        _isShared = true;
+        return new LayeredEntries(_before, Wrapped);
     }
 
     /// <summary>Restores the store's original, unwrapped entries.</summary>

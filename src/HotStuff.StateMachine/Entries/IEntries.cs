@@ -32,6 +32,21 @@ internal interface IEntryCursor : IDisposable
     void Next();
 }
 
+internal static class EntryCursors
+{
+    /// <summary>Counts the entries and closes the cursor.</summary>
+    public static long CountAll(this IEntryCursor cursor)
+    {
+        using (cursor)
+        {
+            var count = 0L;
+            for (cursor.Seek([]); cursor.IsValid; cursor.Next())
+                count++;
+            return count;
+        }
+    }
+}
+
 /// <summary>Entries that a snapshot reads in order.</summary>
 internal interface IEntrySource
 {

@@ -25,6 +25,24 @@ public sealed class RunTwiceTests
         Assert.StartsWith(@"two is not deterministic: it returned \x02, and then \x01", failure.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_command_allocates_no_more_in_a_large_state()
+    {
+        var chain = new ClubChain(new RunTwice(() => new Club()), format: 5, quota: 1 << 30);
+        chain.Send(new Enroll(0, 1));
+        var small = Allocated();
+        chain.Send(new Enroll(0, 10_000));
+
+        Assert.InRange(Allocated(), 0, 2 * small);
+
+        long Allocated()
+        {
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            Assert.Equal("true", chain.Send(new Expel(0)));
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
+    }
+
     private static async Task<string> FailureAsync(Func<IStateMachine> create) =>
         (await Assert.ThrowsAsync<TestKitException>(() => new TypedClient(new InMemoryClient(new RunTwice(create))).SendAsync(new Do()))).Message;
 

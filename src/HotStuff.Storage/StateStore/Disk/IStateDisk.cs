@@ -131,16 +131,4 @@ internal static class StateDisks
         disk.Delete(newName);
         disk.Rename(name, newName);
     }
-
-    /// <summary>Counts the entries and closes the cursor.</summary>
-    public static long CountAll(this IEntryCursor cursor)
-    {
-        using (cursor)
-        {
-            var count = 0L;
-            for (cursor.Seek([]); cursor.IsValid; cursor.Next())
-                count++;
-            return count;
-        }
-    }
 }
