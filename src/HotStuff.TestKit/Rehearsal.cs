@@ -22,7 +22,7 @@ public static class Rehearsal
             var (first, second) = (Path.Combine(folder.FullName, "old"), Path.Combine(folder.FullName, "new"));
             new RehearsalPlan(genesisFile, dataDirectory, first) { SkipsReads = skipReads }.Run(old);
             new RehearsalPlan(genesisFile, dataDirectory, second) { BeginsVersions = true, SkipsReads = skipReads }.Run(next);
-            var (isSame, verdict) = Transcript.Compare(File.ReadLines(first), File.ReadLines(second));
+            var (isSame, verdict) = RehearsalVerdict.Of(File.ReadLines(first), File.ReadLines(second));
             return isSame ? verdict : throw new TestKitException(verdict);
         }
         finally

@@ -42,12 +42,14 @@ internal sealed class InspectCommand : FileCommand
     private readonly Option<string[]> _archives = NewOption.RepeatableText(
         "--archive", "For history: an archive that continues the backup or the first archive; repeatable", "DIR");
 
+    private readonly PeriodOptions _period = new();
+
     public InspectCommand()
         : base("inspect", "Verifies a backup offline, and lists or exports its tables, timers, changes, blocks and refusals.")
     {
         Arguments.Add(_backup);
         Arguments.Add(_view);
-        Add(_genesis, _program, _settings, _keyValue, _machine, _json, _export, _archives, _ignoreChecksums);
+        Add([_genesis, _program, _settings, _keyValue, _machine, _json, _export, _archives, .. _period.All, _ignoreChecksums]);
     }
 
     public override IReadOnlyList<string> Examples =>
@@ -55,6 +57,7 @@ internal sealed class InspectCommand : FileCommand
         "hotstuff inspect shop.backup --program Shop.dll tables",
         "hotstuff inspect shop.backup --program Shop.dll --export rows.jsonl",
         "hotstuff inspect ./archive --program Shop.dll history orders -k 17",
+        "hotstuff inspect ./archive --program Shop.dll --backups ./backups --since 2026-03-02T00:00:00Z history orders -k 17",
         "hotstuff inspect store.backup --key-value rows entries -k greeting",
     ];
 
@@ -71,12 +74,15 @@ internal sealed class InspectCommand : FileCommand
         var request = words is [] && arguments.IsGiven(_export) ? null : RequestOf(words);
         var isArchive = request is { View: InspectedView.History } && Directory.Exists(backup);
         var archives = ArchivesOf(isArchive ? backup : null, arguments.GetValue(_archives) ?? [], request);
+        var (since, until) = _period.Read(arguments, hasArchives: archives is not []);
         var export = arguments.GetValue(_export) is { } given ? Path.GetFullPath(await files.OutputAsync(given, isBinary: false)) : null;
         var genesis = files.GenesisFile(arguments.GetRequiredValue(_genesis));
         if (program is null)
             machine = BuiltInMachines.Choose(machine, genesis) ?? throw ProblemException.Usage(NameOneMachine);
-        var file = isArchive ? null : Path.GetFullPath(await files.PlainBackupAsync(backup, Genesis.Load(genesis)));
-        OfflinePlan plan = request is { View: InspectedView.History } ? new HistoryPlan(genesis, file, archives, request, export)
+        var start = _period.FindBackup(arguments, isArchive ? null : backup, genesis, files.Progress);
+        var file = start is null ? null : Path.GetFullPath(await files.PlainBackupAsync(start, Genesis.Load(genesis)));
+        OfflinePlan plan = (since ?? until) is not null ? new PartialHistoryPlan(genesis, file, archives, request!, export, since, until)
+            : request is { View: InspectedView.History } ? new HistoryPlan(genesis, file, archives, request, export)
             : export is null ? new InspectionPlan(genesis, file!, request!)
             : new ExportPlan(genesis, file!, request, export);
         plan = plan with { Progress = files.Progress, IgnoresChecksums = arguments.GetValue(_ignoreChecksums) };
@@ -89,7 +95,7 @@ internal sealed class InspectCommand : FileCommand
         }
 
         var page = JsonNode.Parse(report, documentOptions: new() { MaxDepth = Shown.MaxDepth })!;
-        var auditedFrom = archives is [] ? null : file is null ? "genesis" : "the backup";
+        var auditedFrom = archives is [] ? null : _period.NameOfStart(arguments) ?? (file is null ? "genesis" : "the backup");
         OperatorSession.Write(Console.Out, InspectPalette.ResultOf(request!, page, auditedFrom), arguments.GetValue(_json));
         return ExitCode.Ok;
     }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using HotStuff.Cluster;
 using HotStuff.Offline;
 using HotStuff.Storage;
 
@@ -44,24 +45,74 @@ internal sealed class RehearseCommand : FileCommand
             throw ProblemException.Usage($"--data is '{data}'; allowed: a copy of a replica's data directory, which this user can read");
 
         using var folder = ScratchDirectory.Create();
-        var plans = Array.ConvertAll(
-            ["old", "new"], name => new RehearsalPlan(genesis, data, folder.PathOf(name)) { SkipsReads = arguments.GetValue(_skipReads) });
-        plans[1] = plans[1] with { BeginsVersions = true };
-        foreach (var (program, plan) in programs.Zip(plans))
-            await RunAsync(program, plan, folder.Path, cancellationToken);
+        var copy = TryCopy(data, folder.PathOf("data"), files.Progress);
+        var plans = Array.ConvertAll(["old", "new"], name =>
+            new RehearsalPlan(genesis, data, Path.Combine(Directory.CreateDirectory(folder.PathOf(name)).FullName, "transcript"))
+            {
+                SkipsReads = arguments.GetValue(_skipReads),
+                IsBrief = true,
+            });
+        plans[1] = plans[1] with { BeginsVersions = true, DataDirectory = copy ?? data };
+        await RunBothAsync(programs, plans, cancellationToken);
         var old = File.ReadLines(plans[0].TranscriptFile).Select((line, index) =>
         {
             files.Progress.Count("compared", "results", index);
             return line;
         });
-        var (isSame, verdict) = Transcript.Compare(old, File.ReadLines(plans[1].TranscriptFile));
-        Console.Out.WriteLine(isSame ? verdict : throw new ProblemException(verdict));
+        var verdict = RehearsalVerdict.Of(old, File.ReadLines(plans[1].TranscriptFile));
+        for (var i = 0; i < programs.Length; i++)
+        {
+            if (verdict.UndescribedBlockOf(i) is not { } block)
+                continue;
+            await RunAsync(programs[i], plans[i] with { DescribedBlock = block }, cancellationToken);
+            verdict = verdict.WithDescription(i, File.ReadLines(plans[i].TranscriptFile));
+        }
+
+        Console.Out.WriteLine(verdict.IsSame ? verdict.Text : throw new ProblemException(verdict.Text));
         return ExitCode.Ok;
     }
 
-    private static async Task RunAsync(ServiceProgram program, RehearsalPlan plan, string folder, CancellationToken cancellation)
+    /// <summary>Only one process can open a store. The entries and the checksums are only read, so the copy links to them.</summary>
+    /// <returns>Null if there is no room, or if this user may not create links, as on Windows.</returns>
+    private static string? TryCopy(string data, string copy, WorkProgress progress)
     {
-        var planFile = Path.Combine(folder, "plan.json");
+        try
+        {
+            Directory.CreateDirectory(copy);
+            foreach (var name in ((string[])["state", ChecksumFolder.FolderName]).Where(name => Directory.Exists(Path.Combine(data, name))))
+                Directory.CreateSymbolicLink(Path.Combine(copy, name), Path.Combine(data, name));
+            StoreFiles.Duplicate(data, copy, bytes => progress.Bytes("copied", bytes));
+            return OfflineState.HasStore(copy) ? copy : null;
+        }
+        catch (Exception problem) when (FileErrors.Is(problem))
+        {
+            WorkLock.TryCleanUp(() => Directory.Delete(copy, recursive: true));
+            return null;
+        }
+    }
+
+    private static async Task RunBothAsync(ServiceProgram[] programs, RehearsalPlan[] plans, CancellationToken cancellation)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var together = plans[0].DataDirectory == plans[1].DataDirectory ? null : RunAsync(programs[1], plans[1], stop.Token);
+        try
+        {
+            await RunAsync(programs[0], plans[0], cancellation);
+        }
+        catch when (together is not null)
+        {
+            // Its files can be removed only after it has exited.
+            await stop.CancelAsync();
+            await together.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+
+        await (together ?? RunAsync(programs[1], plans[1], cancellation));
+    }
+
+    private static async Task RunAsync(ServiceProgram program, RehearsalPlan plan, CancellationToken cancellation)
+    {
+        var planFile = Path.Combine(Path.GetDirectoryName(plan.TranscriptFile)!, "plan.json");
         plan.Save(planFile);
         var (exitCode, lines, unfinished) = await program.RunAsync(RehearsalPlan.Variable, planFile, plan.GenesisFile, cancellation);
         if (unfinished is var (mark, problem))

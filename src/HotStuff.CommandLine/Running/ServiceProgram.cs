@@ -100,6 +100,8 @@ internal sealed class ServiceProgram
         // The caller removes this folder, even if it has killed the program while that had a backup unpacked.
         start.Environment["TMPDIR"] = start.Environment["TMP"] = start.WorkingDirectory;
         start.Environment[ProgramChannel.Variable] = "1";
+        // Profiling doubles the time until the code is optimized, which a run of minutes does not regain.
+        start.Environment.TryAdd("DOTNET_TieredPGO", "0");
         using var watch = new ProgramWatch(start);
         using var process = Start(start);
         await using var stop = cancellation.Register(() => process.Kill(entireProcessTree: true));

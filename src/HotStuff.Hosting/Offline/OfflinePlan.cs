@@ -11,6 +11,7 @@ namespace HotStuff.Offline;
 [JsonDerivedType(typeof(ExportPlan), "export")]
 [JsonDerivedType(typeof(HistoryPlan), "history")]
 [JsonDerivedType(typeof(InspectionPlan), "inspection")]
+[JsonDerivedType(typeof(PartialHistoryPlan), "history-with-since-or-until")]
 internal abstract record OfflinePlan(string GenesisFile)
 {
     /// <summary>The environment variable that names the plan's file.</summary>

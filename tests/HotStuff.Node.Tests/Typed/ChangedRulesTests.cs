@@ -192,6 +192,37 @@ public sealed class ChangedRulesTests : IDisposable
         static IEntries EntriesOf(IStoredMachine shop) => shop.Store.Stored;
     }
 
+    [Fact]
+    public async Task A_brief_rehearsal_describes_only_the_block_that_differs_and_notices_a_program_that_is_not_deterministic()
+    {
+        await using var cluster = await CreateAsync<Shop>("memory");
+        var height = await OrderAsync(cluster);
+        await OrderAsync(cluster);
+        await cluster.KillAsync(0);
+        var plan = new RehearsalPlan(cluster.GenesisFile, cluster.DataDirectoryOf(0), _files.File("transcript")) { IsBrief = true };
+        var (brief, second) = (Run(plan, new Shop()), plan with { DescribedBlock = height.Number });
+
+        var verdict = RehearsalVerdict.Of(brief, Run(plan, new DearerShop()));
+
+        Assert.DoesNotContain(brief, line => line.Contains("Order", StringComparison.Ordinal));
+        Assert.Equal((height.Number, height.Number), (verdict.UndescribedBlockOf(0), verdict.UndescribedBlockOf(1)));
+        Assert.Single(Run(second, new Shop()), line => line.Contains("Order", StringComparison.Ordinal));
+        verdict = verdict.WithDescription(0, Run(second, new Shop()));
+        Assert.Null(verdict.UndescribedBlockOf(0));
+        Assert.EndsWith(
+            """Order{"cents":100}: the results are the same, but the old program wrote prices: 107, and the new one wrote prices: 119""",
+            verdict.WithDescription(1, Run(second, new DearerShop())).Text,
+            StringComparison.Ordinal);
+        Assert.EndsWith("one is not deterministic", verdict.WithDescription(1, Run(second, new Shop())).Text, StringComparison.Ordinal);
+        Assert.True(RehearsalVerdict.Of(Run(plan with { IsBrief = false }, new Shop()), brief).IsSame);
+
+        static string[] Run(RehearsalPlan plan, Shop shop)
+        {
+            plan.Run(shop);
+            return File.ReadAllLines(plan.TranscriptFile);
+        }
+    }
+
     private static async Task AssertStopsAsync(Task start, Height height) =>
         AssertDiffers(await Assert.ThrowsAnyAsync<Exception>(() => start), height);
 

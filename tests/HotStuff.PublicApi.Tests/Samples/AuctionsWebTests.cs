@@ -86,6 +86,14 @@ public sealed class AuctionsWebTests : IDisposable
         string[] history = ["inspect", _folder.File("archive"), "--genesis", chain[^1], "--program", Program, "history", "lots", "-k", lot, "-n", "1"];
         Assert.Matches("(?s)timer +CloseLot.* -c 1", (await HotStuffProcess.RunAsync(history)).Succeeded());
         Assert.Matches("(?s)command +OpenLot.*no other changes", (await HotStuffProcess.RunAsync([.. history, "-c", "1"])).Succeeded());
+        var closed = JsonNode.Parse((await HotStuffProcess.RunAsync([.. history, "--json"])).Succeeded())!["items"]![0]!["height"]!.GetValue<long>();
+        Assert.Matches(
+            $"(?s)timer +CloseLot.*no other changes of this key from height {closed}",
+            (await HotStuffProcess.RunAsync([.. history, "--since", $"{closed}", "--backups", _folder.Path])).Succeeded());
+        Assert.Matches(
+            $"(?s)command +OpenLot.*from genesis to height {closed - 1}",
+            (await HotStuffProcess.RunAsync([.. history, "--until", $"{closed - 1}"])).Succeeded());
+        Assert.Contains("a time with its zone", (await HotStuffProcess.RunAsync([.. history, "--since", "noon"])).FailedWith(2), StringComparison.Ordinal);
         var counter = Path.Combine(Checkout.OutputOf("samples/Counter"), "Counter.dll");
         Assert.Matches(
             """^hotstuff: block \d+, command \d, OpenLot\{"item":"vase",.*, the new result is NotUnderstood$""",

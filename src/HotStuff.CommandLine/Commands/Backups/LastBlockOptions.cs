@@ -24,8 +24,12 @@ internal sealed class LastBlockOptions
         ToTime = arguments.GetValue(_toTime) is { } time ? ParseTime(time) : null,
     };
 
-    private static DateTimeOffset ParseTime(string text) =>
+    /// <summary>Null unless the text is a time with its zone.</summary>
+    public static DateTimeOffset? TimeOf(string text) =>
         DateTimeOffset.TryParseExact(text, TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
             ? time
-            : throw ProblemException.Usage($"--to-time is '{text}'; allowed: a time with its zone, such as 2026-03-02T14:05:00Z");
+            : null;
+
+    private static DateTimeOffset ParseTime(string text) =>
+        TimeOf(text) ?? throw ProblemException.Usage($"--to-time is '{text}'; allowed: a time with its zone, such as 2026-03-02T14:05:00Z");
 }

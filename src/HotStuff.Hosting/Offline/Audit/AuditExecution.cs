@@ -25,6 +25,8 @@ internal sealed class AuditExecution(OfflineState offline, IStateMachine machine
 
     public void Committed(Block block)
     {
+        if (offline.HasStopped)
+            return;
         OfflineState.RequireMachine(offline.Epochs.Chain.Find(block.Epoch)!, machine);
         try
         {
@@ -41,7 +43,7 @@ internal sealed class AuditExecution(OfflineState offline, IStateMachine machine
 
     public void Certified(CheckpointStatement checkpoint)
     {
-        if (checkpoint.Height <= _compared)
+        if (checkpoint.Height <= _compared || (offline.HasStopped && checkpoint.Height > offline.State.Height))
             return;
         if (_snapshots.GetValueOrDefault(checkpoint.Height) != checkpoint.Snapshot)
         {

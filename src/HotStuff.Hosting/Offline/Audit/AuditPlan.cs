@@ -35,22 +35,27 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
         return Audit(genesis, new KnownEpochs(genesis, backup.Epochs.Since(Epoch.Genesis)), backup.Committed, execution: null);
     }
 
-    public override string Run(IStateMachine machine) => Execute(machine, prepare: _ => { }).Report;
+    public override string Run(IStateMachine machine) => Execute(machine, until: null, prepare: _ => { }).Report;
 
-    /// <summary>Runs the audit, and also returns its last height. <paramref name="prepare"/> is called before the first block.</summary>
-    public (string Report, Height Height) Execute(IStateMachine machine, Action<Inspector> prepare)
+    /// <summary>Runs the audit, and also returns the height of the last block that it has executed.</summary>
+    /// <param name="machine">A new state machine.</param>
+    /// <param name="until">The later blocks are only verified, which shows that the history is the true one.</param>
+    /// <param name="prepare">Called before the first block, which may be one of the backup.</param>
+    public (string Report, Height Height) Execute(IStateMachine machine, BlockBound? until, Action<ReplicatedState> prepare)
     {
+        var options = Replay with { Until = until, Loaded = prepare };
         var genesis = Genesis.Load(GenesisFile);
         using var file = ExportFile is null ? null : new NewFile(ExportFile);
         using var offline = BackupFile is null
-            ? OfflineState.OfGenesis(genesis, machine, Replay)
-            : OfflineState.OfBackup(WithoutEpochs(genesis), BackupFile, machine, Replay, onlyCommitted: true);
+            ? OfflineState.OfGenesis(genesis, machine, options)
+            : OfflineState.OfBackup(WithoutEpochs(genesis), BackupFile, machine, options, onlyCommitted: true);
         foreach (var folder in Archives.Select(archive => new ChecksumFolder(archive)))
             offline.Checksums.Add(folder.Name, folder);
         var state = offline.State;
         using var export = file is null ? null : new CommandExport(file.Stream, state, machine);
         state.Observer = export;
-        prepare(state.Inspector);
+        if (BackupFile is null)
+            prepare(state);
         state.Guard.SkipsReadsOf = _ => export is null || SkipsReads;
         var report = Audit(genesis, offline.Epochs, state.Last, new AuditExecution(offline, machine));
         file?.Complete();

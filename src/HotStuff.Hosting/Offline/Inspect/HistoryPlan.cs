@@ -7,10 +7,12 @@ using HotStuff.Storage;
 namespace HotStuff.Offline;
 
 /// <summary>Shows or exports the history of a row: from an audit of the archives, or without them from the backup's feed.</summary>
-internal sealed record HistoryPlan(
+internal record HistoryPlan(
     string GenesisFile, string? BackupFile, IReadOnlyList<string> Archives, ViewRequest Request, string? ExportFile)
     : OfflinePlan(GenesisFile)
 {
+    protected virtual (BlockBound? Since, BlockBound? Until) Period => default;
+
     public override string Run(IStateMachine machine) => (Archives, ExportFile) switch
     {
         ([], null) => Pass(new InspectionPlan(GenesisFile, BackupFile!, Request)).Run(machine),
@@ -50,7 +52,32 @@ internal sealed record HistoryPlan(
         return string.Create(CultureInfo.InvariantCulture, $"{path}: {count} lines, up to height {height.Number}");
     }
 
-    private Consensus.Height Audit(IStateMachine machine, Action<JsonObject> changed) =>
-        ((AuditPlan)Pass(new AuditPlan(GenesisFile, Archives) { BackupFile = BackupFile }))
-            .Execute(machine, state => state.WatchHistory(Request.Rows!, changed)).Height;
+    private Consensus.Height Audit(IStateMachine machine, Action<JsonObject> changed)
+    {
+        var audit = (AuditPlan)Pass(new AuditPlan(GenesisFile, Archives) { BackupFile = BackupFile });
+        return audit.Execute(machine, Period.Until, Watch).Height;
+
+        void Watch(ReplicatedState state)
+        {
+            if (state.Last is { } checkpoint && (Period.Since?.IsAfter(checkpoint) == false || Period.Until?.IsBefore(checkpoint) == true))
+            {
+                throw new StoreException(
+                    $"the backup's state is of height {checkpoint.Height.Number}, which is too late: name an older backup, or the archive");
+            }
+
+            state.Inspector.WatchHistory(Request.Rows!, change =>
+            {
+                if (Period.Since?.IsAfter(state.Last!) != true)
+                    changed(change);
+            });
+        }
+    }
+}
+
+/// <summary>A history between two blocks, which it includes. It has its own type, so that an older program cannot ignore them.</summary>
+internal sealed record PartialHistoryPlan(
+    string GenesisFile, string? BackupFile, IReadOnlyList<string> Archives, ViewRequest Request, string? ExportFile, BlockBound? Since,
+    BlockBound? Until) : HistoryPlan(GenesisFile, BackupFile, Archives, Request, ExportFile)
+{
+    protected override (BlockBound? Since, BlockBound? Until) Period => (Since, Until);
 }

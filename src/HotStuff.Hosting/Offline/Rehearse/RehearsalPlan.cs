@@ -20,6 +20,12 @@ internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, s
     /// <summary>Whether ordered reads are left out, unless their results are replicated state.</summary>
     public bool SkipsReads { get; init; }
 
+    /// <summary>Whether the transcript has only the digests of commands, because describing one costs more than executing it.</summary>
+    public bool IsBrief { get; init; }
+
+    /// <summary>The last block to execute, whose commands a brief transcript describes too; null for all blocks.</summary>
+    public long? DescribedBlock { get; init; }
+
     /// <inheritdoc cref="ReplayOptions.MaxMemoryBytes"/>
     internal long MaxMemoryBytes { get; init; } = ReplayOptions.DefaultMaxMemoryBytes;
 
@@ -33,8 +39,13 @@ internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, s
     {
         // The commands before a crash or a hang are compared too.
         using var lines = new StreamWriter(TranscriptFile) { AutoFlush = progress?.Running is not null };
-        var transcript = new Transcript(lines, machine);
-        var options = new ReplayOptions { Progress = progress ?? WorkProgress.None, MaxMemoryBytes = MaxMemoryBytes };
+        var transcript = new Transcript(lines, machine) { DescribesFrom = IsBrief ? DescribedBlock ?? long.MaxValue : 0 };
+        var options = new ReplayOptions
+        {
+            Progress = progress ?? WorkProgress.None,
+            MaxMemoryBytes = MaxMemoryBytes,
+            Until = new(Height: DescribedBlock),
+        };
         using var offline = OfflineState.OfDirectory(Genesis.Load(GenesisFile), DataDirectory, machine, options);
         offline.State.Guard.SkipsReadsOf = _ => SkipsReads;
         try
@@ -42,6 +53,8 @@ internal sealed record RehearsalPlan(string GenesisFile, string DataDirectory, s
             offline.RestoreOldest();
             transcript.Begin(offline.State);
             offline.ExecuteAll();
+            if (DescribedBlock is not null)
+                return;
             transcript.End(offline.State.Height, offline.State.Digest());
             if (BeginsVersions)
                 transcript.BeginVersions(offline, HostRuntime.Default.Time);

@@ -1,3 +1,4 @@
+using System.Buffers;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
@@ -9,82 +10,31 @@ namespace HotStuff.Offline;
 /// </summary>
 internal sealed class Transcript(TextWriter lines, IStateMachine machine) : IExecutionObserver
 {
-    private const string Start = "start";
-    private const string Finish = "end";
-    private const string Failure = "failure";
-    private const string Cost = "cost";
+    public const string Start = "start";
+    public const string Finish = "end";
+    public const string Failure = "failure";
+    public const string Cost = "cost";
 
+    // The comparison counts the commands that were not understood. That result is so short that it is always described.
+    private const int ShortResultBytes = 2;
+
+    private readonly ArrayBufferWriter<byte> _command = new();
     private EntryDifference? _difference;
-    private string _running = "the start\tthe snapshot";
 
-    /// <summary>Compares two transcripts. The verdict is one line. If they are the same, a line for each new version follows.</summary>
-    public static (bool IsSame, string Verdict) Compare(IEnumerable<string> oldLines, IEnumerable<string> newLines)
-    {
-        using var rest = newLines.GetEnumerator();
-        var (isSame, verdict) = CompareReplays(oldLines, Remaining());
-        while (isSame && rest.MoveNext())
-        {
-            (isSame, verdict) = rest.Current.Split('\t') switch
-            {
-                [Cost, var cost] => (true, verdict + Environment.NewLine + cost),
-                [Failure, var place, var command, var problem] => (false, $"{place}, {command}: the new program fails: {problem}"),
-                _ => (true, verdict),
-            };
-        }
+    // What is running, unless that is the command.
+    private string? _step = "the start\tthe snapshot";
+    private (long Height, int Position) _place;
 
-        return (isSame, verdict);
+    /// <summary>The height from which lines have their descriptions. Earlier ones have only the position and the digests.</summary>
+    public long DescribesFrom { get; init; }
 
-        IEnumerable<string> Remaining()
-        {
-            while (rest.MoveNext())
-                yield return rest.Current;
-        }
-    }
+    private string Running => _step ?? $"block {_place.Height}, command {_place.Position}\t{Command}";
+
+    private string Command => Explanations.OfCommand(machine, _command.WrittenSpan);
 
     /// <summary>The last line for a program that could not write it, because it did not return from a request.</summary>
     public static string FailureAt(RequestMark mark, string problem) =>
         $"{Failure}\t{mark.Request}\t{(mark.Arguments.Length > 0 ? mark.Arguments : "without arguments")}\t{problem}";
-
-    private static (bool IsSame, string Verdict) CompareReplays(IEnumerable<string> oldLines, IEnumerable<string> newLines)
-    {
-        var (commands, strange, start) = (0L, 0L, "");
-        foreach (var (old, next) in oldLines.Zip(newLines, (a, b) => (a.Split('\t'), b.Split('\t'))))
-        {
-            switch (old, next)
-            {
-                case ([Start, var height], [Start, _]):
-                    start = height;
-                    break;
-                case ([Failure, var place, var command, var problem], _):
-                    return (false, $"{place}, {command}: the old program fails: {problem}");
-                case (_, [Failure, var place, var command, var problem]):
-                    return (false, $"{place}, {command}: the new program fails: {problem}");
-                case ([Finish, var height, var digest], [Finish, _, var other]):
-                    return digest == other
-                        ? (true, $"{commands} commands between heights {start} and {height} produce the same results and states"
-                            + (strange == 0 ? "" : $"; neither program understands {strange} of them"))
-                        : (false, $"{commands} commands produce the same results, but the states at height {height} differ");
-                case ([var place, var command, var answer, var digest, var rows, var changes], [var same, _, _, _, _, _])
-                    when place == same:
-                    if (digest != next[3])
-                        return (false, $"{place}, {command}: the old result is {answer}, the new result is {next[2]}");
-                    if (changes != next[5] && changes.Length > 0 && next[5].Length > 0)
-                        return (false, $"{place}, {command}: the results are the same, but {Difference(rows, next[4])}");
-                    strange += answer == "NotUnderstood" ? 1 : 0;
-                    commands++;
-                    break;
-                default:
-                    return (false, $"after {commands} commands only one of the programs denies a command");
-            }
-        }
-
-        return (false, $"one of the programs exited after {commands} commands");
-
-        static string Difference(string old, string next) =>
-            old == next
-                ? "the programs differ in their timers, in the retention of responses, or in rows beyond the first few"
-                : $"the old program wrote {old}, and the new one wrote {next}";
-    }
 
     /// <summary>Records the commands that a state of the machine executes from now on.</summary>
     public void Begin(ReplicatedState state)
@@ -107,7 +57,7 @@ internal sealed class Transcript(TextWriter lines, IStateMachine machine) : IExe
         while (context.Version < machine.LatestVersion)
         {
             context = context with { Version = context.Version + 1 };
-            _running = $"after block {state.Height.Number}\tthe start of version {context.Version}";
+            _step = $"after block {state.Height.Number}\tthe start of version {context.Version}";
             lines.WriteLine($"{Cost}\t{VersionCost.Measure(versioned, ref context, time, offline)}");
         }
     }
@@ -118,24 +68,30 @@ internal sealed class Transcript(TextWriter lines, IStateMachine machine) : IExe
         + $"To compare only the programs, delete the folder {ChecksumFolder.FolderName} in the copy");
 
     public void Fail(Exception exception) =>
-        lines.WriteLine($"{Failure}\t{_running}\t{PlainText.Of($"{exception.GetType().Name}: {exception.Message}")}");
+        lines.WriteLine($"{Failure}\t{Running}\t{PlainText.Of($"{exception.GetType().Name}: {exception.Message}")}");
 
     public void Begin(in CommandContext context, long sequence, ReadOnlySpan<byte> command)
     {
-        _running = $"block {context.Height.Number}, command {context.Position}\t{Explanations.OfCommand(machine, command)}";
+        (_step, _place) = (null, (context.Height.Number, context.Position));
+        _command.ResetWrittenCount();
+        _command.Write(command);
         if (context.Version > machine.LatestVersion)
             throw new NotSupportedException(
                 $"it supports rules up to version {machine.LatestVersion}, but the block uses version {context.Version}");
     }
 
-    public void Executed(in CommandContext context, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result) =>
-        Write(Explanations.OfResult(machine, command, result), Digest.Of(result));
+    public void Executed(in CommandContext context, ReadOnlySpan<byte> command, ReadOnlySpan<byte> result) => Write(
+        _place.Height >= DescribesFrom || result.Length <= ShortResultBytes ? Explanations.OfResult(machine, command, result) : "",
+        Digest.Of(result));
 
     public void Skipped(in CommandContext context, ReadOnlySpan<byte> read) => Write("skipped", digest: null);
 
     private void Write(string answer, Digest? digest)
     {
-        var (rows, changes) = _difference?.Take(showsOwn: machine is not IExplainedMachine) ?? default;
-        lines.WriteLine($"{_running}\t{answer}\t{digest}\t{rows}\t{changes}");
+        var isBrief = _place.Height < DescribesFrom;
+        var (rows, changes) = _difference?.Take(showsOwn: machine is not IExplainedMachine, isBrief) ?? default;
+        lines.WriteLine(isBrief
+            ? $"block {_place.Height}, command {_place.Position}\t\t{answer}\t{digest}\t\t{changes}"
+            : $"{Running}\t{answer}\t{digest}\t{rows}\t{changes}");
     }
 }

@@ -14,14 +14,14 @@ internal sealed class OfflineState : IDisposable
 {
     private readonly string _directory;
     private readonly ChainId _chain;
-    private readonly bool _ignoresChecksums;
+    private readonly ReplayOptions _options;
 
     // Holds an unpacked backup.
     private ScratchDirectory? _scratch;
 
     private OfflineState(Genesis genesis, string directory, IReplicaStore store, IStateMachine machine, ReplayOptions options)
     {
-        (_directory, _chain, _ignoresChecksums) = (directory, genesis.ChainId, options.IgnoresChecksums);
+        (_directory, _chain, _options) = (directory, genesis.ChainId, options);
         (Store, Progress) = (store, options.Progress);
         Epochs = new KnownEpochs(genesis, Store.Handovers);
         State = CreateState(genesis, Epochs, machine, Progress);
@@ -43,6 +43,9 @@ internal sealed class OfflineState : IDisposable
 
     /// <summary>Null if the state machine keeps its state itself.</summary>
     public ScratchEntries? Entries { get; }
+
+    /// <summary>Whether a block was beyond <see cref="ReplayOptions.Until"/>.</summary>
+    public bool HasStopped { get; private set; }
 
     /// <summary>Check this first, because opening a store would create one in any directory.</summary>
     public static bool HasStore(string directory) => File.Exists(Path.Combine(directory, "CURRENT"));
@@ -105,6 +108,7 @@ internal sealed class OfflineState : IDisposable
             if (!onlyCommitted && backup.Head != backup.Committed)
                 offline.Store.Commit([.. offline.Store.Uncommitted().Where(block => block.Height <= backup.Head.Height)]);
             offline.RestoreOldest();
+            options.Loaded?.Invoke(offline.State);
             offline.ExecuteAll();
             return offline;
         }
@@ -133,12 +137,15 @@ internal sealed class OfflineState : IDisposable
         }
     }
 
-    /// <summary>Executes the next block. If a snapshot is due afterwards, the caller must mark it.</summary>
+    /// <summary>Executes the next block, unless the replay has stopped. If a snapshot is due afterwards, the caller must mark it.</summary>
     /// <exception cref="StoreException">The block has produced something else than its checksum says.</exception>
     public void Execute(Block block)
     {
+        HasStopped |= _options.Until?.IsBefore(block) == true;
+        if (HasStopped)
+            return;
         var outcome = BlockChecksums.Take(State, State.Execute(block)).Stored;
-        if (!_ignoresChecksums)
+        if (!_options.IgnoresChecksums)
             Checksums.Check(block, outcome);
         Entries?.AfterBlock(block.Height);
     }
@@ -146,7 +153,7 @@ internal sealed class OfflineState : IDisposable
     /// <summary>Executes the remaining blocks of the store.</summary>
     public void ExecuteAll()
     {
-        while (State.Height < Store.CommittedHeight)
+        while (State.Height < Store.CommittedHeight && !HasStopped)
         {
             Progress.Count("executed", "blocks", State.Height.Number, Store.CommittedHeight.Number);
             Execute(Store.FindCommitted(State.Height.Next)

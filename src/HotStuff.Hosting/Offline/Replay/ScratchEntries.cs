@@ -50,7 +50,7 @@ internal sealed class ScratchEntries(EntryStore store, long maxMemoryBytes) : ID
         if (!disk.Has(name))
             throw new StoreException($"{directory} lacks state/{name}");
         Current = isTemporary
-            ? _entries = new OverlayEntries(disk.Open(name), _ => { })
+            ? _entries = Writable(disk, name)
             : new OverlayEntries(_readOnly = disk.OpenToRead(name), _ => { });
     }
 
@@ -108,6 +108,13 @@ internal sealed class ScratchEntries(EntryStore store, long maxMemoryBytes) : ID
         _directory?.Dispose();
     }
 
+    private static OverlayEntries Writable(RocksDisk disk, string name)
+    {
+        var entries = new OverlayEntries(disk.Open(name), _ => { });
+        entries.UseFilter(disk);
+        return entries;
+    }
+
     private static void Save(PageIndexSnapshot index, string path)
     {
         using var file = File.Create(path);
@@ -121,7 +128,7 @@ internal sealed class ScratchEntries(EntryStore store, long maxMemoryBytes) : ID
 
     private OverlayEntries CopyToDisk(IEntries entries, IEnumerator<SnapshotEntry>? following)
     {
-        _entries = new OverlayEntries(new RocksDisk(Folder.Path, CacheBytes).Open("entries"), _ => { });
+        _entries = Writable(new RocksDisk(Folder.Path, CacheBytes), "entries");
         using var loader = new EntryLoader(_entries.Database);
         using var entry = entries.OpenCursor();
         for (entry.Seek([]); entry.IsValid; entry.Next())

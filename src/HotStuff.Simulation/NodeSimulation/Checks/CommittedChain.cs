@@ -125,7 +125,7 @@ internal sealed class CommittedChain(NodeWorld world)
     /// <summary>Rehearses an upgrade on all blocks, as <c>hotstuff rehearse</c> does. Both programs must do the same.</summary>
     public void Rehearse(IStateMachine old, IStateMachine next)
     {
-        if (Transcript.Compare(LinesOf(old), LinesOf(next)) is (false, var verdict))
+        if (RehearsalVerdict.Of(LinesOf(old), LinesOf(next)) is (false, var verdict))
             world.Fail(Checks.EqualStates, $"the rehearsal fails: {verdict}");
 
         string[] LinesOf(IStateMachine machine)
