@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using HotStuff.Crypto;
 using HotStuff.TestKit;
 using HotStuff.Typed;
@@ -7,7 +6,7 @@ using HotStuff.Typed;
 namespace HotStuff.Benchmarks;
 
 /// <summary><c>rows ROWS</c>: the CPU time of requests that read or write many rows, on one replica with its state on disk.</summary>
-internal sealed class BulkRows(TestCluster cluster, int rows)
+internal sealed class BulkRows(TestCluster cluster, int rows, Action<string, double> report)
 {
     private const int Batch = 1000;
     private const int Rounds = 5;
@@ -19,6 +18,14 @@ internal sealed class BulkRows(TestCluster cluster, int rows)
 
     public static async Task<int> RunAsync(int rows)
     {
+        Console.WriteLine("| | CPU ms |\n|---|---|");
+        await MeasureAsync(rows, withManyKeys: true, (name, ms) => Console.WriteLine(FormattableString.Invariant($"| {name} | {ms:0.0} |")));
+        return 0;
+    }
+
+    /// <summary>Reports the name and the milliseconds of each measurement.</summary>
+    public static async Task MeasureAsync(int rows, bool withManyKeys, Action<string, double> report)
+    {
         ArgumentOutOfRangeException.ThrowIfLessThan(rows, Batch);
         await using var cluster = await TestCluster.CreateAsync<Shop>(new()
         {
@@ -26,8 +33,10 @@ internal sealed class BulkRows(TestCluster cluster, int rows)
             Chain = ChainOptions.Default with { StateMachineVersion = 1 },
             Configure = (_, host) => host.Configuration["HotStuff:State:Store"] = "disk",
         });
-        await new BulkRows(cluster, rows / Batch * Batch).MeasureAsync();
-        return 0;
+        var bulk = new BulkRows(cluster, rows / Batch * Batch, report);
+        await bulk.MeasureLoopsAsync();
+        if (withManyKeys)
+            await bulk.MeasureManyKeysAsync();
     }
 
     private static async Task<double> MillisecondsOfAsync(Func<Task> work, TimeSpan atLeast)
@@ -38,23 +47,20 @@ internal sealed class BulkRows(TestCluster cluster, int rows)
         return (Environment.CpuUsage.TotalTime - start).TotalMilliseconds / calls;
     }
 
-    private static void Print(FormattableString name, double milliseconds) =>
-        Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"| {FormattableString.Invariant(name)} | {milliseconds:0.0} |"));
+    private async Task OnceAsync(FormattableString name, Func<Task> work) =>
+        report(FormattableString.Invariant(name), await MillisecondsOfAsync(work, atLeast: default));
 
-    private static async Task OnceAsync(FormattableString name, Func<Task> work) => Print(name, await MillisecondsOfAsync(work, default));
-
-    /// <summary>Prints the median, so the first rounds may still compile code.</summary>
-    private static async Task RepeatAsync(FormattableString name, Func<Task> work)
+    /// <summary>Reports the median, so the first rounds may still compile code.</summary>
+    private async Task RepeatAsync(FormattableString name, Func<Task> work)
     {
         var times = new List<double>();
         for (var round = 0; round < Rounds; round++)
             times.Add(await MillisecondsOfAsync(work, Round));
-        Print(name, times.Order().ElementAt(Rounds / 2));
+        report(FormattableString.Invariant(name), times.Order().ElementAt(Rounds / 2));
     }
 
-    private async Task MeasureAsync()
+    private async Task MeasureLoopsAsync()
     {
-        Console.WriteLine("| | CPU ms |\n|---|---|");
         await OnceAsync($"insert {rows:N0} rows", async () =>
         {
             for (var first = 0; first < rows; first += Batch)
@@ -64,9 +70,13 @@ internal sealed class BulkRows(TestCluster cluster, int rows)
         await cluster.StartAsync(0);
         await RepeatAsync($"sum {rows:N0} rows", () => _shop.ReadAsync(new Sum()));
         await RepeatAsync($"list {rows:N0} rows in pages", () => ListAsync(new List(Every: 1)));
-        await RepeatAsync($"list every 1,000th row with a filter", () => ListAsync(new List(Every: 1000)));
         await RepeatAsync($"update {Batch:N0} rows", () => _shop.SendAsync(new Reprice(_random.Next(rows - Batch + 1))));
         await OnceAsync($"migrate {rows:N0} rows", () => cluster.BeginVersionAsync(2));
+    }
+
+    private async Task MeasureManyKeysAsync()
+    {
+        await RepeatAsync($"list every 1,000th row with a filter", () => ListAsync(new List(Every: 1000)));
         await OnceAsync($"index {rows:N0} rows by 3 keys each", () => cluster.BeginVersionAsync(3));
         await RepeatAsync($"list {rows:N0} rows in pages of that index", () => ListAsync(new List(Every: 1, IsByTag: true)));
         var next = 0;

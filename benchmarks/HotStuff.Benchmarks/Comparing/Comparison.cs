@@ -69,7 +69,8 @@ internal sealed class Comparison(ComparisonOptions options, CancellationToken ca
             "engine" => () => MeasureEngineAsync(distanceMs: null),
             "distant" => () => MeasureEngineAsync(distanceMs: 100),
             "store" => MeasureStoreAsync,
-            _ => throw new FormatException($"--parts has '{part}'; allowed: service, settlement, engine, distant, store"),
+            "rows" => () => BulkRows.MeasureAsync(100_000, withManyKeys: false, (name, ms) => _table.Add($"table on disk, {name}: CPU ms", ms)),
+            _ => throw new FormatException($"--parts has '{part}'; allowed: service, settlement, engine, distant, store, rows"),
         });
         foreach (var part in parts)
             await part();
