@@ -13,6 +13,9 @@ internal sealed class ServiceProgram
 {
     private const int MaxLines = 1000;
 
+    // The serializer's words when a program crashes on a kind of plan that it lacks.
+    private const string UnknownPlan = "unrecognized type discriminator id";
+
     private static readonly TimeSpan DescriptionBound = TimeSpan.FromSeconds(60);
 
     /// <exception cref="ProblemException">There is no such file.</exception>
@@ -81,10 +84,12 @@ internal sealed class ServiceProgram
             ? $"{FullPath} cannot run offline: name the service's program, built with HotStuff.Hosting"
             : Printable.Of(exitCode == 1 && lines is [var reason, ..] ? reason : Failure()));
 
-        string Failure() => $"{FullPath} failed (exit code {exitCode}): {string.Join(' ', lines.Take(2))}"
-            + (plan is DescriptionPlan || Settings.Count > 0 || File.Exists(OfflinePlan.BegunFileOf(planFile))
-                ? ""
-                : "; if its Program.cs needs the node's settings, pass --settings FILE");
+        string Failure() => Array.Exists(lines, line => line.Contains(UnknownPlan, StringComparison.Ordinal))
+            ? $"{FullPath} has an older version of HotStuff.Hosting, which cannot do this: name a newer build"
+            : $"{FullPath} failed (exit code {exitCode}): {string.Join(' ', lines.Take(2))}"
+                + (plan is DescriptionPlan || Settings.Count > 0 || File.Exists(OfflinePlan.BegunFileOf(planFile))
+                    ? ""
+                    : "; if its Program.cs needs the node's settings, pass --settings FILE");
     }
 
     /// <summary>Runs the program in the folder of the plan. Returns the lines of its standard error, then those of its output.</summary>
