@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Runtime.ExceptionServices;
-using RocksDbSharp;
 
 namespace HotStuff.Storage;
 
@@ -20,7 +19,7 @@ internal enum Survives
 /// A write batch, as in RocksDB's log: sequence number (8), number of changes (4, little-endian), changes. Each change takes one sequence
 /// number, whether its batch is merged or not, so recovery need not know about merging.
 /// </remarks>
-internal sealed class MergedWrites(RocksDb database)
+internal sealed class MergedWrites(NativeDatabase database)
 {
     private const int CountAt = 8;
     private const int HeaderBytes = CountAt + 4;
@@ -31,23 +30,17 @@ internal sealed class MergedWrites(RocksDb database)
     private int _count;
     private ExceptionDispatchInfo? _failure;
 
-    public static unsafe ReadOnlySpan<byte> ContentOf(WriteBatch batch)
-    {
-        var content = Native.Instance.rocksdb_writebatch_data(batch.Handle, out var length);
-        return new ReadOnlySpan<byte>((void*)content, (int)length);
-    }
-
     /// <summary>Returns the sequence number of the batch's last change.</summary>
     public ulong Add(WriteBatch batch)
     {
-        var changes = ContentOf(batch)[HeaderBytes..];
+        var changes = batch.Content[HeaderBytes..];
         lock (_gate)
         {
             _failure?.Throw();
             if (changes.TryCopyTo(_merged.AsSpan(_length)))
             {
                 _length += changes.Length;
-                _count += batch.Count();
+                _count += batch.Count;
             }
             else
             {
@@ -55,12 +48,12 @@ internal sealed class MergedWrites(RocksDb database)
                 Write(batch);
             }
 
-            return database.GetLatestSequenceNumber() + (ulong)_count;
+            return database.LatestSequenceNumber + (ulong)_count;
         }
     }
 
     /// <summary>Writes the collected batches to RocksDB, without an fsync.</summary>
-    public unsafe void Apply()
+    public void Apply()
     {
         lock (_gate)
         {
@@ -68,12 +61,8 @@ internal sealed class MergedWrites(RocksDb database)
                 return;
             _failure?.Throw();
             BinaryPrimitives.WriteInt32LittleEndian(_merged.AsSpan(CountAt), _count);
-            fixed (byte* content = _merged)
-            {
-                using var batch = new WriteBatch(Native.Instance.rocksdb_writebatch_create_from(content, (nuint)_length));
-                Write(batch);
-            }
-
+            using var batch = new WriteBatch(_merged.AsSpan(0, _length));
+            Write(batch);
             (_length, _count) = (HeaderBytes, 0);
         }
     }
@@ -84,7 +73,7 @@ internal sealed class MergedWrites(RocksDb database)
         {
             database.Write(batch);
         }
-        catch (RocksDbSharpException e)
+        catch (RocksException e)
         {
             // A reader may get this exception instead of the writer. A retry could use other sequence numbers than the vote log has.
             _failure = ExceptionDispatchInfo.Capture(e);

@@ -1,15 +1,13 @@
-using RocksDbSharp;
-
 namespace HotStuff.Storage;
 
 /// <summary>
 /// An open RocksDB, callable from any thread. Closing waits for running calls and rejects later ones, because a closed native handle would
 /// crash the process. Callers must serialize writes, because the vote log is not thread-safe.
 /// </summary>
-internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDisposable
+internal sealed class RocksDatabase(string fullPath, NativeDatabase database) : IDisposable
 {
     private readonly ReaderWriterLockSlim _open = new();
-    private readonly RocksDb _database = database;
+    private readonly NativeDatabase _database = database;
     private readonly MergedWrites _merged = new(database);
     private FlushedLog? _flushed;
     private VoteLog? _voteLog;
@@ -20,25 +18,24 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
     public bool WasStoppedCleanly { get; private set; }
 
     /// <summary>Format, chain, replica and clean-shutdown marker.</summary>
-    public ColumnFamilyHandle Meta { get; } = database.GetColumnFamily("meta");
+    public ColumnFamily Meta { get; } = database.Family("meta");
 
     /// <summary>Safety record, generation, handovers and last commit certificate.</summary>
-    public ColumnFamilyHandle Record { get; } = database.GetColumnFamily("record");
+    public ColumnFamily Record { get; } = database.Family("record");
 
     /// <summary>Blocks by height and id, so files rarely overlap and need no compaction.</summary>
-    public ColumnFamilyHandle Blocks { get; } = database.GetColumnFamily("blocks");
+    public ColumnFamily Blocks { get; } = database.Family("blocks");
 
     /// <summary>Heights by block id.</summary>
-    public ColumnFamilyHandle Heights { get; } = database.GetColumnFamily("heights");
+    public ColumnFamily Heights { get; } = database.Family("heights");
 
     /// <summary>Committed block ids by height.</summary>
-    public ColumnFamilyHandle Committed { get; } = database.GetColumnFamily("committed");
+    public ColumnFamily Committed { get; } = database.Family("committed");
 
-    public ColumnFamilyHandle Evidence { get; } = database.GetColumnFamily("evidence");
+    public ColumnFamily Evidence { get; } = database.Family("evidence");
 
     public static RocksDatabase Open(string path, ChainId chain, ReplicaId? replica, bool survivesPowerLoss)
     {
-        RocksLibrary.Load();
         path = System.IO.Path.GetFullPath(path);
         try
         {
@@ -57,7 +54,7 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
         {
             database = new RocksDatabase(path, OpenWithLog(path, survivesPowerLoss));
         }
-        catch (RocksDbSharpException e)
+        catch (RocksException e)
         {
             throw StoreErrors.Unopened(path, e);
         }
@@ -72,7 +69,7 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
             VoteLog.Read(path)?.WriteTo(database._database, path);
             // Detect lost writes only if each record is fsynced. Otherwise they are expected after a power loss.
             if (survivesPowerLoss)
-                database._flushed = new FlushedLog(path, database._database.GetLatestSequenceNumber());
+                database._flushed = new FlushedLog(path, database._database.LatestSequenceNumber);
             StoreIdentity.Check(database, chain, replica);
             database.WasStoppedCleanly = CleanStop.Take(database, left);
             if (survivesPowerLoss && VoteLog.Exists(path))
@@ -82,7 +79,7 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
         catch (Exception e)
         {
             database.Dispose();
-            if (e is IOException or UnauthorizedAccessException or RocksDbSharpException)
+            if (e is IOException or UnauthorizedAccessException or RocksException)
                 throw StoreErrors.Unwritable(path, e);
             throw;
         }
@@ -90,7 +87,7 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
 
     public StoreException Damaged(string how) => StoreErrors.Damaged($"The store in {Path}", how);
 
-    public byte[]? Get(ReadOnlySpan<byte> key, ColumnFamilyHandle family)
+    public byte[]? Get(ReadOnlySpan<byte> key, ColumnFamily family)
     {
         using var call = Enter();
         ApplyMerged();
@@ -98,7 +95,7 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
         {
             return _database.Get(key, family);
         }
-        catch (RocksDbSharpException e)
+        catch (RocksException e)
         {
             throw StoreErrors.Unreadable(Path, e);
         }
@@ -118,7 +115,7 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
         try
         {
             var last = _merged.Add(batch);
-            _voteLog?.Add(last + 1 - (ulong)batch.Count(), last, MergedWrites.ContentOf(batch));
+            _voteLog?.Add(last + 1 - (ulong)batch.Count, last, batch.Content);
             if (survives == Survives.Crash)
                 _merged.Apply();
             if (survives != Survives.PowerLoss)
@@ -129,7 +126,7 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
                 _voteLog.Flush();
             _flushed?.Note(last);
         }
-        catch (Exception e) when (e is RocksDbSharpException or IOException)
+        catch (Exception e) when (e is RocksException or IOException)
         {
             throw StoreErrors.Unwritable(Path, e);
         }
@@ -146,54 +143,52 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
             else
                 _merged.Apply();
         }
-        catch (RocksDbSharpException e)
+        catch (RocksException e)
         {
             throw StoreErrors.Unwritable(Path, e);
         }
     }
 
     /// <summary>Keys in a half-open range; a null end is unbounded.</summary>
-    public List<byte[]> Keys(byte[] first, byte[]? end, int max, ColumnFamilyHandle family) => Iterate(family, iterator =>
+    public List<byte[]> Keys(byte[] first, byte[]? end, int max, ColumnFamily family) => Iterate(family, iterator =>
     {
         var keys = new List<byte[]>();
-        for (iterator.Seek(first); keys.Count < max && iterator.Valid(); iterator.Next())
+        for (iterator.Seek(first); keys.Count < max && iterator.IsValid; iterator.Step())
         {
-            var key = iterator.Key();
-            if (end is not null && key.AsSpan().SequenceCompareTo(end) >= 0)
+            if (end is not null && iterator.Key.SequenceCompareTo(end) >= 0)
                 break;
-            keys.Add(key);
+            keys.Add(iterator.Key.ToArray());
         }
 
         return keys;
     });
 
-    public List<byte[]> Values(ColumnFamilyHandle family) => Iterate(family, iterator =>
+    public List<byte[]> Values(ColumnFamily family) => Iterate(family, iterator =>
     {
         var values = new List<byte[]>();
-        for (iterator.SeekToFirst(); iterator.Valid(); iterator.Next())
-            values.Add(iterator.Value());
+        for (iterator.Seek([]); iterator.IsValid; iterator.Step())
+            values.Add(iterator.Value.ToArray());
         return values;
     });
 
-    public byte[]? First(ColumnFamilyHandle family) => Keys([], null, 1, family) is [var first] ? first : null;
+    public byte[]? First(ColumnFamily family) => Keys([], null, 1, family) is [var first] ? first : null;
 
-    public (byte[] Key, byte[] Value)? Last(ColumnFamilyHandle family) => Iterate<(byte[], byte[])?>(family, iterator =>
+    public (byte[] Key, byte[] Value)? Last(ColumnFamily family) => Iterate<(byte[], byte[])?>(family, iterator =>
     {
-        iterator.SeekToLast();
-        return iterator.Valid() ? (iterator.Key(), iterator.Value()) : null;
+        iterator.SeekLast();
+        return iterator.IsValid ? (iterator.Key.ToArray(), iterator.Value.ToArray()) : null;
     });
 
     /// <summary>Deletes files entirely below <paramref name="end"/>. Fsyncs first, so no index refers to them after power loss.</summary>
-    public void DropFilesBelow(ReadOnlySpan<byte> end, ColumnFamilyHandle family)
+    public void DropFilesBelow(ReadOnlySpan<byte> end, ColumnFamily family)
     {
         Flush(Survives.PowerLoss);
         using var call = Enter();
         try
         {
-            var limit = end.ToArray();
-            Native.Instance.rocksdb_delete_file_in_range_cf(_database.Handle, family.Handle, [], 0, limit, (nuint)limit.Length);
+            _database.DropFilesBelow(end, family);
         }
-        catch (RocksDbSharpException e)
+        catch (RocksException e)
         {
             throw StoreErrors.Unwritable(Path, e);
         }
@@ -217,16 +212,16 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
     }
 
     // In an fsynced log, corruption before the tail could hide a vote and must stop the node.
-    private static RocksDb OpenWithLog(string path, bool survivesPowerLoss)
+    private static NativeDatabase OpenWithLog(string path, bool survivesPowerLoss)
     {
         var isLogFlushed = survivesPowerLoss && VoteLog.Read(path) is not { HaveTheEnd: true };
         try
         {
-            return RocksDb.Open(RocksOptions.Database(isLogFlushed), path, RocksOptions.Families());
+            return StoreOptions.Open(path, isLogFlushed);
         }
-        catch (RocksDbSharpException) when (isLogFlushed && UnfinishedLog.IsIn(path))
+        catch (RocksException) when (isLogFlushed && UnfinishedLog.IsIn(path))
         {
-            return RocksDb.Open(RocksOptions.Database(survivesPowerLoss: false), path, RocksOptions.Families());
+            return StoreOptions.Open(path, survivesPowerLoss: false);
         }
     }
 
@@ -236,7 +231,7 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
         {
             _merged.Apply();
         }
-        catch (RocksDbSharpException)
+        catch (RocksException)
         {
             // The next start takes the votes from the vote log, as after a crash.
         }
@@ -250,7 +245,7 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
         {
             _merged.Apply();
         }
-        catch (RocksDbSharpException e)
+        catch (RocksException e)
         {
             throw StoreErrors.Unwritable(Path, e);
         }
@@ -259,22 +254,19 @@ internal sealed class RocksDatabase(string fullPath, RocksDb database) : IDispos
     private void FlushLog()
     {
         _merged.Apply();
-        Native.Instance.rocksdb_flush_wal(_database.Handle, 1);
+        _database.FsyncLog();
     }
 
-    private T Iterate<T>(ColumnFamilyHandle family, Func<Iterator, T> read)
+    private T Iterate<T>(ColumnFamily family, Func<RocksIterator, T> read)
     {
         using var call = Enter();
         ApplyMerged();
         try
         {
-            using var iterator = _database.NewIterator(family);
-            var result = read(iterator);
-            // Throw if the iterator has failed, since an iterator ends silently at a corrupt file.
-            Native.Instance.rocksdb_iter_get_error(iterator.Handle);
-            return result;
+            using var iterator = new RocksIterator(_database, family);
+            return read(iterator);
         }
-        catch (RocksDbSharpException e)
+        catch (RocksException e)
         {
             throw StoreErrors.Unreadable(Path, e);
         }

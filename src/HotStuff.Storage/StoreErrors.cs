@@ -1,5 +1,3 @@
-using RocksDbSharp;
-
 namespace HotStuff.Storage;
 
 /// <summary>Storage errors, each with cause, location and remedy.</summary>
@@ -55,7 +53,7 @@ internal static class StoreErrors
         + $"{FileErrors.RemedyFor(e) ?? "make it a directory that this user may write"}.",
         e);
 
-    public static StoreException Unopened(string path, RocksDbSharpException e)
+    public static StoreException Unopened(string path, RocksException e)
     {
         var reason = OneLine(e);
         if (FileErrors.IsDatabaseLocked(e) || (OperatingSystem.IsWindows() && IsOpenElsewhere(Path.Combine(path, "LOCK"))))
@@ -73,10 +71,6 @@ internal static class StoreErrors
             + $"{FileErrors.RemedyFor(e) ?? "check that this user may read and write all of the directory"}.",
             e);
     }
-
-    public static StoreException ForeignLibrary(string file) =>
-        new($"The working directory contains {file}, which would be loaded instead of this program's RocksDB: "
-            + "start the program in another directory, or remove that file.");
 
     public static StoreException NewerFormat(string path, string what, Exception? cause = null) =>
         new($"The store in {path} has {what}: use the binary that wrote it, or use another data directory.", cause!);

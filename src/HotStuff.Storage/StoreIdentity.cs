@@ -1,5 +1,3 @@
-using RocksDbSharp;
-
 namespace HotStuff.Storage;
 
 /// <summary>A database's format, chain and replica, written at creation.</summary>

@@ -1,5 +1,3 @@
-using RocksDbSharp;
-
 namespace HotStuff.Storage;
 
 /// <summary>The stored chain. Reads are thread-safe; callers serialize writes and <see cref="Uncommitted"/>.</summary>

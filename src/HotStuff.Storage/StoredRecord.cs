@@ -1,5 +1,3 @@
-using RocksDbSharp;
-
 namespace HotStuff.Storage;
 
 /// <summary>

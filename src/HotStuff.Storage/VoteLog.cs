@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using Microsoft.Win32.SafeHandles;
-using RocksDbSharp;
 
 namespace HotStuff.Storage;
 
@@ -206,11 +205,11 @@ internal sealed class LoggedBatches
     public bool HaveTheEnd => _entries is [.., { Batches.Length: > 0 }];
 
     /// <summary>Replays missing writes. Throws if the entries cannot close the gap.</summary>
-    public void WriteTo(RocksDb database, string path)
+    public void WriteTo(NativeDatabase database, string path)
     {
         if (_entries.Count == 0)
             return;
-        var found = database.GetLatestSequenceNumber();
+        var found = database.LatestSequenceNumber;
         var flushed = HaveTheEnd ? _entries[0].First - 1 : _entries[^1].Last;
         if (found < flushed)
             throw StoreErrors.LostWrites(path, flushed, found);
@@ -222,15 +221,15 @@ internal sealed class LoggedBatches
             for (var rest = entry.Batches.Span; rest.Length > 0;)
             {
                 var length = BinaryPrimitives.ReadInt32BigEndian(rest);
-                using var batch = new WriteBatch(rest.Slice(sizeof(int), length).ToArray());
+                using var batch = new WriteBatch(rest.Slice(sizeof(int), length));
                 rest = rest[(sizeof(int) + length)..];
-                if (next > database.GetLatestSequenceNumber())
+                if (next > database.LatestSequenceNumber)
                     database.Write(batch);
-                next += (ulong)batch.Count();
+                next += (ulong)batch.Count;
             }
         }
 
-        Native.Instance.rocksdb_flush_wal(database.Handle, 1);
+        database.FsyncLog();
     }
 
     /// <summary>Length-prefixed write batches with their sequence range. Empty if RocksDB's log took over the fsyncs.</summary>

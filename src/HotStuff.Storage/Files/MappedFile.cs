@@ -6,7 +6,7 @@ using Microsoft.Win32.SafeHandles;
 namespace HotStuff.Storage;
 
 /// <summary>A small file as memory. Writes need no system call, and outlive a crash of the process, but not of the machine.</summary>
-internal sealed unsafe class MappedFile : MemoryManager<byte>
+internal sealed unsafe partial class MappedFile : MemoryManager<byte>
 {
     /// <summary>btrfs may keep a shorter file in its metadata, where each write needs new space.</summary>
     public const int OwnBlocksLength = 8192;
@@ -73,7 +73,7 @@ internal sealed unsafe class MappedFile : MemoryManager<byte>
         _ = Control(file, setFlags, ref flags);
     }
 
-    [DllImport("libc", EntryPoint = "ioctl")]
+    [LibraryImport("libc", EntryPoint = "ioctl")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static extern int Control(SafeFileHandle file, nuint request, ref int flags);
+    private static partial int Control(SafeFileHandle file, nuint request, ref int flags);
 }

@@ -1,5 +1,4 @@
 using HotStuff.StateStore;
-using RocksDbSharp;
 
 namespace HotStuff.Storage.Tests;
 
@@ -10,7 +9,7 @@ public sealed class StoreErrorsTests
     [InlineData("While lock file: data/LOCK: No locks available", "No locks available")]
     [InlineData("while open a file for lock: data/LOCK: Permission denied", "Permission denied")]
     public void Only_a_held_lock_is_blamed_on_another_process(string error, string expected) =>
-        Assert.Contains(expected, StoreErrors.Unopened("data", new RocksDbSharpException(error)).Message, StringComparison.Ordinal);
+        Assert.Contains(expected, StoreErrors.Unopened("data", new RocksException(error)).Message, StringComparison.Ordinal);
 
     [Fact]
     public void A_store_whose_lock_file_is_not_shared_as_on_Windows_is_in_use()
@@ -28,7 +27,7 @@ public sealed class StoreErrorsTests
     {
         StoreException[] problems =
         [
-            StoreErrors.Unopened("data", new RocksDbSharpException("IO error: No space left on device: While appending to file")),
+            StoreErrors.Unopened("data", new RocksException("IO error: No space left on device: While appending to file")),
             StoreErrors.Unusable("data", new IOException("No space left on device : 'data'")),
             StoreErrors.Unusable("data", new IOException("Espace insuffisant sur le disque.", unchecked((int)0x80070070))),
         ];
@@ -54,7 +53,7 @@ public sealed class StoreErrorsTests
     [Fact]
     public void A_store_that_cannot_open_for_lack_of_file_handles_does_not_blame_permissions()
     {
-        var problem = new RocksDbSharpException("Too many open files");
+        var problem = new RocksException("Too many open files");
 
         Assert.All(
             [StoreErrors.Unopened("data", problem), StoreErrors.Unusable("data", problem)],

@@ -1,5 +1,3 @@
-using RocksDbSharp;
-
 namespace HotStuff.StateStore;
 
 /// <summary>
@@ -7,7 +5,6 @@ namespace HotStuff.StateStore;
 /// </summary>
 internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
 {
-    private const ulong MiB = 1024 * 1024;
     private const string SuspectFile = "suspect";
 
     // A deletion begins with a rename, so a partly deleted database never exists under its own name.
@@ -16,7 +13,17 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
     // With a truncated MANIFEST, RocksDB silently opens an older state. The seal holds a closed database's MANIFEST length.
     private const string SealFile = "seal";
 
-    private readonly Lazy<Cache> _cache = new(() => Cache.CreateLru((ulong)cacheBytes));
+    // Indexes and filters grow with the state, so they live in the cache, in small partitions. LZ4 takes less CPU time than writing the
+    // bytes that it saves. Zstandard takes more.
+    private const string Tables = """
+        compression=kLZ4Compression;
+        block_based_table_factory={
+            filter_policy=bloomfilter:10; index_type=kTwoLevelIndexSearch; partition_filters=true; enable_index_compression=false;
+            cache_index_and_filter_blocks=true; pin_l0_filter_and_index_blocks_in_cache=true
+        };
+        """;
+
+    private readonly Lazy<RocksCache> _cache = new(() => new RocksCache(cacheBytes));
 
     /// <summary>Whether commands read the databases. If not, rarer compactions save more than the slower reads cost.</summary>
     public bool ServesCommands { get; init; } = true;
@@ -27,7 +34,7 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
     /// </summary>
     public int MaxFiles { get; init; } = Math.Clamp(OpenFileLimit.Current / 4, 256, 65_536);
 
-    public long CachedBytes => (long)_cache.Value.GetUsage();
+    public long CachedBytes => _cache.Value.Usage;
 
     public IReadOnlyList<string> Names => Try<string[]>(() =>
         Directory.Exists(directory) ? [.. Directory.GetDirectories(directory).Select(path => Path.GetFileName(path))] : []);
@@ -46,7 +53,6 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
 
     public IEntryDatabase Open(string name)
     {
-        RocksLibrary.Load();
         Change(() =>
         {
             Directory.CreateDirectory(PathOf(name));
@@ -55,14 +61,16 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
             RocksEntries.RemoveBatchFiles(PathOf(name));
             DurableFile.FlushDirectory(PathOf(name));
         });
-        return Try(() => new RocksEntries(this, name, RocksDb.Open(ForWriting(Options(MaxFiles)), PathOf(name))));
+        // By default, the blocks of compacted files stay in the cache until it is full, so even a small state would end up using all of it.
+        using var options = Options(MaxFiles, "uncache_aggressiveness=1000000");
+        return Try(() => new RocksEntries(this, name, NativeDatabase.Open(PathOf(name), options)));
     }
 
     public IEntryDatabase OpenToRead(string name) => Try(() =>
     {
-        RocksLibrary.Load();
         RequireSeal(name);
-        return new RocksEntries(this, name, RocksDb.OpenReadOnly(Options(MaxFiles / 4), PathOf(name), errorIfLogFileExists: false));
+        using var options = Options(MaxFiles / 4);
+        return new RocksEntries(this, name, NativeDatabase.OpenToRead(PathOf(name), options));
     });
 
     public void Rename(string name, string newName) => Change(() =>
@@ -96,7 +104,7 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
 
     public bool TryReserveCache(long bytes)
     {
-        Native.Instance.rocksdb_cache_set_capacity(_cache.Value.Handle, (nuint)(cacheBytes - Math.Min(bytes, cacheBytes / 2)));
+        _cache.Value.Resize(cacheBytes - Math.Min(bytes, cacheBytes / 2));
         return bytes <= cacheBytes / 2;
     }
 
@@ -108,25 +116,17 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
         change();
         if (Directory.Exists(directory))
             DurableFile.FlushDirectory(directory);
+    });
+
+    /// <summary>Runs a write, and gives its failure the right advice.</summary>
+    public void Try(Action write) => Try(() =>
+    {
+        write();
         return true;
     });
 
     /// <summary>The format of the table files that write batches and compactions produce.</summary>
-    public T WithTables<T>(T options)
-        where T : Options<T>
-    {
-        var tables = new BlockBasedTableOptions()
-            .SetBlockCache(_cache.Value)
-            .SetFilterPolicy(BloomFilterPolicy.Create(10, false))
-            // Indexes and filters grow with the state, so they live in the cache, in small partitions.
-            .SetIndexType(BlockBasedTableIndexType.TwoLevelIndex)
-            .SetCacheIndexAndFilterBlocks(true)
-            .SetPinL0FilterAndIndexBlocksInCache(true);
-        Native.Instance.rocksdb_block_based_options_set_partition_filters(tables.Handle, 1);
-        Native.Instance.rocksdb_block_based_options_set_enable_index_compression(tables.Handle, 0);
-        // LZ4 takes less CPU time than writing the bytes that it saves. Zstandard takes more.
-        return options.SetCompression(Compression.Lz4).SetBlockBasedTableFactory(tables);
-    }
+    public RocksOptions NewTableOptions() => new(Tables, _cache.Value);
 
     public StoreException Failure(Exception cause, bool isRead)
     {
@@ -135,13 +135,6 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
         return isRead || FileErrors.IsCorruption(cause) || FileErrors.IsMissingFile(cause)
             ? StateErrors.Damaged($"The state in {directory}", cause.Message.ReplaceLineEndings(" ").Trim(), cause)
             : StoreErrors.Unwritable(directory, cause);
-    }
-
-    private static DbOptions ForWriting(DbOptions options)
-    {
-        // By default, the blocks of compacted files stay in the cache until it is full, so even a small state would end up using all of it.
-        Native.Instance.rocksdb_options_set_uncache_aggressiveness(options.Handle, 1_000_000);
-        return options;
     }
 
     private string SealOf(string name) => Path.Combine(PathOf(name), SealFile);
@@ -157,24 +150,18 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
         }
     }
 
-    private DbOptions Options(int maxFiles) => WithTables(new DbOptions())
-        .SetCreateIfMissing(true)
-        .SetParanoidChecks(true)
-        .SetMaxOpenFiles(maxFiles)
+    private RocksOptions Options(int maxFiles, string further = "") => new(
+        StoreOptions.Common + Tables + "max_manifest_file_size=1M;"
         // By default the limit is divided among 64 shards, some of which are full long before it is reached.
-        .SetTableCacheNumShardbits(0)
-        .SetMaxBackgroundCompactions(1)
+        + $"max_open_files={maxFiles}; table_cache_numshardbits=0;"
         // Most of a write batch is the client table and the change feed. Later batches replace both, so waiting saves rewriting them.
-        .SetLevel0FileNumCompactionTrigger(8)
+        + "level0_file_num_compaction_trigger=8;"
         // Each compaction of level 0 rewrites the level below it, so keep that level small. This size also limits level 0.
-        .SetMaxBytesForLevelBase(ServesCommands ? 128 * MiB : 512 * MiB)
+        + $"max_bytes_for_level_base={(ServesCommands ? "128M" : "512M")};"
         // One large fsync at the end of a file would delay the fsyncs of votes.
-        .SetBytesPerSync(1 * MiB)
-        .SetMaxManifestFileSize(1 * MiB)
-        .SetInfoLogLevel(InfoLogLevel.Warn)
-        .SetMaxLogFileSize(4 * MiB)
-        .SetKeepLogFileNum(2)
-        .SetStatsDumpPeriodSec(0);
+        + "bytes_per_sync=1M;"
+        + further,
+        _cache.Value);
 
     private T Try<T>(Func<T> action)
     {
@@ -182,7 +169,7 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
         {
             return action();
         }
-        catch (Exception e) when (e is RocksDbSharpException or IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is RocksException or IOException or UnauthorizedAccessException)
         {
             throw Failure(e, isRead: false);
         }

@@ -1,8 +1,5 @@
 using System.Buffers;
 using System.Globalization;
-using System.Runtime.InteropServices;
-using System.Text;
-using RocksDbSharp;
 
 namespace HotStuff.StateStore;
 
@@ -13,7 +10,7 @@ namespace HotStuff.StateStore;
 /// Write batches are already sorted, so each becomes a table file that RocksDB ingests. That is atomic, and needs neither a log nor a
 /// memtable.
 /// </remarks>
-internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb database) : IEntryDatabase
+internal sealed class RocksEntries(RocksDisk disk, string name, NativeDatabase database) : IEntryDatabase
 {
     // A read looks at the filter of each file in level 0, and a seek reads a block of each.
     private const int UsualFiles = 12;
@@ -27,18 +24,14 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
     private const byte EntryPrefix = 1;
     private const int KeyBytes = 1 + IStateStore.MaxKeyBytes + 1;
 
-    private static readonly ReadOptions Cached = new();
-    private static readonly IngestExternalFileOptions Moved = new IngestExternalFileOptions().SetMoveFiles(true);
-    private static readonly EnvOptions SteadyWrites = NewSteadyWrites();
-
     // Ingestion makes a batch's file a hard link to a live table, and some file systems keep a deleted name while the table is open.
     // Writing to that name again would destroy the table, so no name is used twice.
     private static long _batches;
 
     private readonly RocksDisk _disk = disk;
-    private readonly RocksDb _database = database;
-    private readonly ColumnFamilyOptions _tables = disk.WithTables(new ColumnFamilyOptions());
-    private readonly TableSizes _sizes = new(database.GetProperty);
+    private readonly NativeDatabase _database = database;
+    private readonly RocksOptions _tables = disk.NewTableOptions();
+    private readonly TableSizes _sizes = new(database.Property);
 
     public long Count => OpenPass(CancellationToken.None).CountAll();
 
@@ -47,9 +40,6 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
     public double Backlog => BacklogOf(Property);
 
     public IDatabaseNotes Notes => new NoteFiles(_disk, name);
-
-    // A closed handle would crash the process.
-    private IntPtr Handle => _database.Handle != IntPtr.Zero ? _database.Handle : throw new ObjectDisposedException(name);
 
     /// <summary>Derives the backlog from RocksDB's properties.</summary>
     /// <remarks>
@@ -70,16 +60,15 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
 
     public long BytesBetween(ReadOnlySpan<byte> first, ReadOnlySpan<byte> last)
     {
-        var bytes = 0L;
-        fixed (byte* start = Prefixed(first, stackalloc byte[1 + first.Length]), end = Prefixed(last, stackalloc byte[1 + last.Length]))
+        var start = Prefixed(first, stackalloc byte[1 + first.Length]);
+        try
         {
-            var range = stackalloc nint[] { (nint)start, 1 + first.Length, (nint)end, 1 + last.Length };
-            Native.Instance.rocksdb_approximate_sizes(
-                Handle, 1, (nint)range, (nint)(range + 1), (nint)(range + 2), (nint)(range + 3), (nint)(&bytes), out var error);
-            Check(error, isRead: true);
+            return _sizes.Uncompressed(_database.BytesBetween(start, Prefixed(last, stackalloc byte[1 + last.Length])));
         }
-
-        return _sizes.Uncompressed(bytes);
+        catch (RocksException e)
+        {
+            throw _disk.Failure(e, isRead: true);
+        }
     }
 
     public int Read(ReadOnlySpan<byte> key, ref byte[] buffer) => ReadRaw(Prefixed(key, stackalloc byte[1 + key.Length]), ref buffer);
@@ -124,31 +113,16 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
 
     public void Link(string name) => _disk.Change(() =>
     {
-        using var checkpoint = _database.Checkpoint();
-        IntPtr error;
-        fixed (byte* directory = NativePath(_disk.PathOf(name)))
-            Native.Instance.rocksdb_checkpoint_create(checkpoint.Handle, (IntPtr)directory, 0, out error);
-        Check(error);
+        _database.Link(_disk.PathOf(name));
         _disk.Seal(name);
     });
 
     public void Dispose()
     {
-        if (_database.Handle == IntPtr.Zero)
-            return;
-        Native.Instance.rocksdb_cancel_all_background_work(Handle, 1);
+        _database.StopCompactions();
         _database.Dispose();
+        _tables.Dispose();
     }
-
-    private static EnvOptions NewSteadyWrites()
-    {
-        var options = new EnvOptions();
-        Native.Instance.rocksdb_envoptions_set_bytes_per_sync(options.Handle, 1024 * 1024);
-        return options;
-    }
-
-    // RocksDB expects UTF-8 on all systems. The binding's string overloads would pass the ANSI code page on Windows.
-    private static byte[] NativePath(string path) => Encoding.UTF8.GetBytes(path + '\0');
 
     private static byte[] ProgressKeyOf(int piece) => [ProgressKey, (byte)(piece >> 8), (byte)piece];
 
@@ -161,50 +135,32 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
         return buffer[..(1 + length)];
     }
 
-    private long Property(string property) => long.Parse(_database.GetProperty(property) ?? "0", CultureInfo.InvariantCulture);
+    private long Property(string property) => long.Parse(_database.Property(property) ?? "0", CultureInfo.InvariantCulture);
 
     private int ReadRaw(ReadOnlySpan<byte> key, ref byte[] buffer)
     {
-        IntPtr pinned, error;
-        fixed (byte* first = key)
-            pinned = Native.Instance.rocksdb_get_pinned(Handle, Cached.Handle, first, (nuint)key.Length, out error);
-        Check(error, isRead: true);
-        if (pinned == IntPtr.Zero)
-            return -1;
-        var start = Native.Instance.rocksdb_pinnableslice_value(pinned, out var length);
-        if (buffer.Length < (int)length)
-            buffer = new byte[Math.Max((int)length, 2 * buffer.Length)];
-        new ReadOnlySpan<byte>((void*)start, (int)length).CopyTo(buffer);
-        Native.Instance.rocksdb_pinnableslice_destroy(pinned);
-        return (int)length;
-    }
-
-    private void Check(IntPtr error, bool isRead = false)
-    {
-        if (error != IntPtr.Zero)
-            throw _disk.Failure(new RocksDbException(error), isRead);
+        try
+        {
+            return _database.Read(key, ref buffer);
+        }
+        catch (RocksException e)
+        {
+            throw _disk.Failure(e, isRead: true);
+        }
     }
 
     private sealed class Cursor(RocksEntries owner, bool isPass, CancellationToken cancellation) : IEntryCursor
     {
-        private IntPtr _iterator;
-
-        // The iterator points to its options, and the options point to the bound, which is in native memory.
-        private IntPtr _options;
-        private byte* _bound;
+        private RocksIterator? _iterator;
         private byte[]? _limit;
         private bool _isDescending;
         private bool _isDisposed;
-        private byte* _key;
-        private byte* _value;
-        private int _keyLength;
-        private int _valueLength;
 
-        public bool IsValid { get; private set; }
+        public bool IsValid => _iterator is { IsValid: true };
 
-        public ReadOnlySpan<byte> Key => new(_key, _keyLength);
+        public ReadOnlySpan<byte> Key => IsValid ? _iterator!.Key[1..] : [];
 
-        public ReadOnlySpan<byte> Value => new(_value, _valueLength);
+        public ReadOnlySpan<byte> Value => IsValid ? _iterator!.Value : [];
 
         public long Skipped { get; private set; }
 
@@ -223,138 +179,85 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
 
         public void Next()
         {
-            if (!IsValid)
-                return;
-            var before = Tombstones;
-            if (_isDescending)
-                Native.Instance.rocksdb_iter_prev(_iterator);
-            else
-                Native.Instance.rocksdb_iter_next(_iterator);
-            Skipped = Tombstones - before;
-            Load();
+            if (IsValid)
+                Move(to: []);
         }
 
         public void Dispose()
         {
-            CloseIterator();
+            _iterator?.Dispose();
             _isDisposed = true;
         }
 
         private void Seek(ReadOnlySpan<byte> key, byte[]? limit, bool isDescending)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
-            if (_iterator == IntPtr.Zero || limit != _limit || isDescending != _isDescending)
-                OpenIterator(limit, isDescending);
-            var prefixed = Prefixed(key, stackalloc byte[Math.Min(1 + key.Length, KeyBytes)]);
-            var before = Tombstones;
-            fixed (byte* first = prefixed)
+            // The new iterator may see later write batches. Their overlays are still in front of this cursor, and hide the difference.
+            if (_iterator is null || limit != _limit || isDescending != _isDescending)
             {
-                if (isDescending)
-                    Native.Instance.rocksdb_iter_seek_for_prev(_iterator, first, (nuint)prefixed.Length);
+                _iterator?.Dispose();
+                // Even an empty lower bound gets the prefix of entries, so it excludes the progress record.
+                var bound = limit is null ? [] : Prefixed(limit, stackalloc byte[Math.Min(1 + limit.Length, KeyBytes)]);
+                (_iterator, _limit, _isDescending) = (new(owner._database, bound, isDescending, fillsCache: !isPass), limit, isDescending);
+            }
+
+            Move(Prefixed(key, stackalloc byte[Math.Min(1 + key.Length, KeyBytes)]));
+        }
+
+        // Seeks a prefixed key, or else takes one step.
+        private void Move(ReadOnlySpan<byte> to)
+        {
+            var before = Tombstones;
+            try
+            {
+                if (to.IsEmpty)
+                    _iterator!.Step(_isDescending);
+                else if (_isDescending)
+                    _iterator!.SeekDown(to);
                 else
-                    Native.Instance.rocksdb_iter_seek(_iterator, first, (nuint)prefixed.Length);
+                    _iterator!.Seek(to);
+            }
+            catch (RocksException e)
+            {
+                throw owner._disk.Failure(e, isRead: true);
             }
 
             Skipped = Tombstones - before;
-            Load();
-        }
-
-        // The new iterator may see later write batches. Their overlays are still in front of this cursor, and hide the difference.
-        private void OpenIterator(byte[]? limit, bool isDescending)
-        {
-            CloseIterator();
-            var database = owner.Handle;
-            _options = Native.Instance.rocksdb_readoptions_create();
-            Native.Instance.rocksdb_readoptions_set_fill_cache(_options, isPass ? (byte)0 : (byte)1);
-            if (limit is not null)
-            {
-                _bound = (byte*)NativeMemory.Alloc(KeyBytes);
-                var length = Prefixed(limit, new Span<byte>(_bound, KeyBytes)).Length;
-                // Even an empty lower bound gets the prefix of entries, so it excludes the progress record.
-                if (isDescending)
-                    Native.Instance.rocksdb_readoptions_set_iterate_lower_bound(_options, _bound, (nuint)length);
-                else
-                    Native.Instance.rocksdb_readoptions_set_iterate_upper_bound(_options, _bound, (nuint)length);
-            }
-
-            _limit = limit;
-            _isDescending = isDescending;
-            _iterator = Native.Instance.rocksdb_create_iterator(database, _options);
-        }
-
-        private void CloseIterator()
-        {
-            if (_iterator == IntPtr.Zero)
-                return;
-            Native.Instance.rocksdb_iter_destroy(_iterator);
-            Native.Instance.rocksdb_readoptions_destroy(_options);
-            NativeMemory.Free(_bound);
-            _iterator = IntPtr.Zero;
-            _bound = null;
-            IsValid = false;
-            _keyLength = 0;
-            _valueLength = 0;
-        }
-
-        private void Load()
-        {
-            IsValid = Native.Instance.rocksdb_iter_valid(_iterator) != 0;
-            if (IsValid)
-            {
-                _key = (byte*)Native.Instance.rocksdb_iter_key(_iterator, out var keyLength) + 1;
-                _value = (byte*)Native.Instance.rocksdb_iter_value(_iterator, out var valueLength);
-                (_keyLength, _valueLength) = ((int)keyLength - 1, (int)valueLength);
-            }
-            else
-            {
-                (_keyLength, _valueLength) = (0, 0);
-                // Iterators end silently at a corrupt file.
-                Native.Instance.rocksdb_iter_get_error(_iterator, out var error);
-                owner.Check(error, isRead: true);
-            }
-
             cancellation.ThrowIfCancellationRequested();
         }
     }
 
     private sealed class Batch(RocksEntries owner, string path) : IEntryBatch
     {
-        private readonly SstFileWriter _file = new(SteadyWrites, owner._tables);
+        private readonly TableWriter _file = new(path, owner._tables);
         private readonly byte[] _key = new byte[KeyBytes];
         private long _bytes;
 
         public void Open(IEnumerable<ReadOnlyMemory<byte>> progress)
         {
-            IntPtr error;
-            fixed (byte* file = NativePath(path))
-                Native.Instance.rocksdb_sstfilewriter_open(_file.Handle, (IntPtr)file, out error);
-            owner.Check(error);
+            owner._disk.Try(_file.Open);
             PutProgress(progress);
         }
 
-        // A range tombstone does not cover the entries of its own file.
-        public void Clear()
-        {
-            var range = stackalloc byte[] { EntryPrefix, EntryPrefix + 1 };
-            Native.Instance.rocksdb_sstfilewriter_delete_range(_file.Handle, range, 1, range + 1, 1, out var error);
-            owner.Check(error);
-        }
+        public void Clear() => owner._disk.Try(() => _file.Delete([EntryPrefix], [EntryPrefix + 1]));
 
         public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => PutRaw(Prefixed(key, _key), value);
 
         public void Delete(ReadOnlySpan<byte> key)
         {
-            Native.Instance.rocksdb_sstfilewriter_delete(_file.Handle, _key, (nuint)Prefixed(key, _key).Length, out var error);
-            owner.Check(error);
+            try
+            {
+                _file.Delete(Prefixed(key, _key));
+            }
+            catch (RocksException e)
+            {
+                throw owner._disk.Failure(e, isRead: false);
+            }
         }
 
         public void Commit()
         {
-            Native.Instance.rocksdb_sstfilewriter_finish(_file.Handle, out var error);
-            owner.Check(error);
-            fixed (byte* file = NativePath(path))
-                Native.Instance.rocksdb_ingest_external_file(owner.Handle, (IntPtr[])[(IntPtr)file], 1, Moved.Handle, out error);
-            owner.Check(error);
+            owner._disk.Try(() => _file.MoveInto(owner._database));
             owner._sizes.NoteWritten(_bytes);
         }
 
@@ -390,14 +293,14 @@ internal sealed unsafe class RocksEntries(RocksDisk disk, string name, RocksDb d
         private void PutRaw(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
         {
             _bytes += key.Length + value.Length;
-            IntPtr error;
-            fixed (byte* keyStart = key, valueStart = value)
+            try
             {
-                Native.Instance.rocksdb_sstfilewriter_put(
-                    _file.Handle, keyStart, (nuint)key.Length, valueStart, (nuint)value.Length, out error);
+                _file.Put(key, value);
             }
-
-            owner.Check(error);
+            catch (RocksException e)
+            {
+                throw owner._disk.Failure(e, isRead: false);
+            }
         }
     }
 }
