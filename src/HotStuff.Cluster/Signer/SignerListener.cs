@@ -98,14 +98,19 @@ internal sealed class SignerListener : IDisposable
     private static Socket ListenOn(string path)
     {
         RemoveLeftOver(path);
-        Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
+        var folder = Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         socket.Bind(new UnixDomainSocketEndPoint(path));
         // No race: connections are impossible before Listen.
         PrivateFiles.RestrictFile(path);
+        if (!OperatingSystem.IsWindows() && IsSharedWithGroup(folder))
+            File.SetUnixFileMode(path, File.GetUnixFileMode(path) | UnixFileMode.GroupRead | UnixFileMode.GroupWrite);
         socket.Listen(Backlog);
         return socket;
     }
+
+    // Only this exact mode is taken as a wish to share. A team's folder or a pod's volume has the setgid bit too, but its group can write.
+    private static bool IsSharedWithGroup(DirectoryInfo folder) => folder.UnixFileMode == (UnixFileMode)Convert.ToInt32("2750", 8);
 
     private static TcpPort ListenOn(SignerAddress.Remote address) => TcpPort.Listen(
         HostAddresses.ToListenOnAsync(address.Host, CancellationToken.None).GetAwaiter().GetResult(), address.Port, Backlog);

@@ -81,7 +81,7 @@ internal sealed class LocalFounding(ServiceProgram program, ClusterSpec spec)
         var keyFile = new ClusterDirectory(folder.Root).KeyFile(seat.Replica);
         key.SaveReplicaKey(keyFile, genesis.Terms, seat);
         var keys = ReplicaKeyFile.Read(keyFile, genesis.ChainId, genesis.Signatures, Pkcs11Hsm.Shared);
-        var machine = new ReplicaMachine(genesis, seat, signerPort: null, namesAreIPv6: false)
+        var machine = new ReplicaMachine(genesis, seat, hasSigner: false, namesAreIPv6: false)
         {
             IsIndependent = true,
             Limits = genesis.Limits,

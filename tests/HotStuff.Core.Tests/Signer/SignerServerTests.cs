@@ -245,6 +245,21 @@ public sealed class SignerServerTests : IDisposable
         Assert.Equal(_chain.Signers[2].SignShare(complaint), await waiting.WaitAsync(Bound));
     }
 
+    [PlatformTheory(Needs.Unix)]
+    [UnsupportedOSPlatform("windows")]
+    [InlineData("2750", "660")]
+    [InlineData("750", "600")]
+    [InlineData("2775", "600")]
+    public void A_local_socket_is_open_to_a_group_only_in_a_folder_that_was_made_for_that(string folder, string socket)
+    {
+        var path = ((SignerAddress.Local)Local).Path;
+        File.SetUnixFileMode(Path.GetDirectoryName(path)!, (UnixFileMode)Convert.ToInt32(folder, 8));
+
+        _server = Serve(Local);
+
+        Assert.Equal(socket, Convert.ToString((int)File.GetUnixFileMode(path), 8));
+    }
+
     [PlatformFact(Needs.Unix)]
     [UnsupportedOSPlatform("windows")]
     public void Only_its_owner_may_use_a_local_socket_and_a_stale_socket_file_is_replaced()

@@ -75,12 +75,13 @@ public sealed class ProvisionTests : IDisposable
             var settings = SettingsIn(node);
             string?[] files =
             [
-                settings.GenesisFile, "signer.token", settings.Http.ReadTokenFile, settings.Http.CertificateFile,
+                settings.GenesisFile, settings.Http.ReadTokenFile, settings.Http.CertificateFile,
                 settings.Http.CertificateKeyFile, settings.Commands.CertificateFile, settings.Commands.CertificateKeyFile,
                 settings.Commands.TrustedCertificatesFile,
             ];
             Assert.All(files, file => Assert.True(File.Exists(Path.Combine(node, file!)), $"{machine}: {file}"));
             Assert.Equal(TlsMode.Required, settings.Tls);
+            Assert.Contains($"--listen {Assert.IsType<Signer.SignerAddress.Local>(settings.Signer.Address)}", File.ReadAllText(Path.Combine(node, "../signer/signer.options")), StringComparison.Ordinal);
             Assert.Equal(["a.example:4053", "10.0.0.2:4053"], settings.Ops.Seeds);
         }
     }
@@ -276,7 +277,7 @@ public sealed class ProvisionTests : IDisposable
             objects.OfType<V1StatefulSet>().SelectMany(set => set.Spec.Template.Spec.Volumes).Where(volume => volume.Secret is not null),
             volume => Assert.Contains($"- name: {volume.Secret.SecretName}", kustomization));
         var files = kustomization.Where(line => line.StartsWith("  - ", StringComparison.Ordinal)).ToArray();
-        Assert.Equal(4 * 12, files.Length);
+        Assert.Equal(4 * 10, files.Length);
         Assert.All(files, file => Assert.True(File.Exists(Path.Combine(Out, file[4..])), file));
     }
 

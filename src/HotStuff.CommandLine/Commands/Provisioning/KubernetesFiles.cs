@@ -261,7 +261,7 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
                         path: /readyz
                         port: {ports.Http}
                       timeoutSeconds: 5
-            {Confinement(ReplicaMachine.Node)}{ArchiveMount(machine)}
+            {Confinement(ReplicaMachine.Node)}{ArchiveMount(machine)}{(machine.HasSigner ? SocketMount : "")}
             {(machine.HasSigner ? Signer() : "")}      volumes:
                   - name: tmp
                     emptyDir:
@@ -275,6 +275,10 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
     /// <summary>Continues the mounts of <see cref="Confinement"/>.</summary>
     public static string ArchiveMount(ReplicaMachine machine) =>
         machine.ArchiveVolume is { } volume ? $"\n        - name: archive\n          mountPath: {volume}" : "";
+
+    /// <inheritdoc cref="ArchiveMount"/>
+    private static string SocketMount =>
+        $"\n        - name: tmp\n          mountPath: /etc/{ReplicaMachine.SocketFolder}\n          subPath: {ReplicaMachine.SocketFolder}";
 
     private static string Claim(string name, string size) =>
         $"""
@@ -295,7 +299,7 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
                 imagePullPolicy: IfNotPresent
                 args: [signer, "@{ReplicaMachine.SignerOptions}", --record, /data/record]
                 workingDir: /etc/hotstuff
-        {Confinement(ReplicaMachine.Signer)}
+        {Confinement(ReplicaMachine.Signer)}{SocketMount}
 
         """;
 

@@ -8,7 +8,6 @@ namespace HotStuff.CommandLine;
 /// <summary><c>hotstuff provision</c>: creates the deployment files of a new cluster, or of one owner's replica.</summary>
 internal sealed class ProvisionCommand : HostCommand
 {
-    private const int DefaultSignerPort = 7053;
 
     private readonly Option<string?> _hosts = NewOption.OptionalText(
         "--hosts", "Host names or addresses of the machines, one for each replica, separated by commas", "HOST,HOST");
@@ -135,13 +134,9 @@ internal sealed class ProvisionCommand : HostCommand
 
     private ReplicaMachine MachineOf(ParseResult arguments, Genesis genesis, Validator validator, OwnReplica? own)
     {
-        // With a base port, the signer takes the port that the plan reserves for a second replica's operator commands. Each machine runs
-        // only one replica, so that port is free.
-        var ports = validator.Address.Ports;
-        var signerPort = ports == PortPlan.Default.Of(0) ? DefaultSignerPort : ports.Command + 1;
         var (archive, backups, keptBackups) = _history.Read(arguments);
         var latest = own?.Latest ?? EpochConfiguration.Of(genesis);
-        return new ReplicaMachine(genesis, validator, arguments.GetValue(_signers) ? signerPort : null, arguments.GetValue(_ipv6))
+        return new ReplicaMachine(genesis, validator, arguments.GetValue(_signers), arguments.GetValue(_ipv6))
         {
             IsIndependent = own is not null,
             ArchiveVolume = archive,

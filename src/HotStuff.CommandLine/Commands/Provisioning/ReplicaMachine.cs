@@ -8,21 +8,24 @@ using HotStuff.Hosting;
 namespace HotStuff.CommandLine;
 
 /// <summary>The files of one replica's machine. The folders <c>node</c> and <c>signer</c> belong to separate users.</summary>
-/// <remarks>Without a signer port, the node holds the replica's key.</remarks>
-internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? signerPort, bool namesAreIPv6)
+/// <remarks>Without a signer, the node holds the replica's key.</remarks>
+internal sealed class ReplicaMachine(Genesis genesis, Validator validator, bool hasSigner, bool namesAreIPv6)
 {
     public const string Node = "node";
     public const string Signer = "signer";
     public const string Settings = "replica.conf";
     public const string SignerOptions = "signer.options";
 
-    private const string SignerToken = "signer.token";
+    /// <summary>The folder beside those two in which the signer listens. Only they may enter it.</summary>
+    public const string SocketFolder = "socket";
+
+    private const string SignerAddress = $"unix:../{SocketFolder}/signer.sock";
 
     public string Name => FolderOf(validator.Address.Host);
 
     public Validator Validator => validator;
 
-    public bool HasSigner => signerPort is not null;
+    public bool HasSigner => hasSigner;
 
     /// <summary>Whether the other replicas belong to other owners, who must get no control over this node.</summary>
     public bool IsIndependent { get; init; }
@@ -57,9 +60,9 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
 
     public int KeptBackups { get; init; } = BackupJob.DefaultKept;
 
-    /// <summary>The port for the program's own web server in a pod: 5000, unless the replica or its signer uses that.</summary>
+    /// <summary>The port for the program's own web server in a pod: 5000, unless the replica uses that.</summary>
     public int WebPort => validator.Address.Ports is var ports
-        && new[] { ports.Ops, ports.Consensus, ports.Client, ports.Http, ports.Command, signerPort }.Contains(5000) ? 5010 : 5000;
+        && new[] { ports.Ops, ports.Consensus, ports.Client, ports.Http, ports.Command }.Contains(5000) ? 5010 : 5000;
 
     /// <summary>The default port of HotStuff.PrivateValues, which a later version of any program may use; null without a program.</summary>
     public int? PrivateValuesPort => Program is null ? null : validator.Address.Ports.PrivateValues;
@@ -80,10 +83,6 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
 
     private bool IsIPv6 =>
         IPAddress.TryParse(validator.Address.Host, out var address) ? address.AddressFamily == AddressFamily.InterNetworkV6 : namesAreIPv6;
-
-    // The signer listens on loopback, so that other machines cannot reach it.
-    private string SignerAddress =>
-        HostNames.WithPort(HostNames.IsLoopback(validator.Address.Host) ? validator.Address.Host : "127.0.0.1", signerPort ?? 0);
 
     /// <summary>Some file systems forbid colons in names.</summary>
     public static string FolderOf(string host) => host.Replace(':', '-');
@@ -122,10 +121,7 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
         var signer = PrivateFiles.CreateDirectory(Path.Combine(parent, Name, Signer));
         genesis.Save(Path.Combine(signer, "genesis.json"));
         ReplicaKeyFile.Save(Path.Combine(signer, KeyFile), keys);
-        TextFiles.Create(Path.Combine(signer, SignerOptions), $"--key {KeyFile} --listen {SignerAddress} --token-file {SignerToken}\n");
-        var token = TokenFile.NewToken();
-        TextFiles.CreateSecret(Path.Combine(node, SignerToken), token);
-        TextFiles.CreateSecret(Path.Combine(signer, SignerToken), token);
+        TextFiles.Create(Path.Combine(signer, SignerOptions), $"--key {KeyFile} --listen {SignerAddress}\n");
     }
 
     /// <summary>Makes a .NET host that starts in the node's folder read the node's settings, over its published ones.</summary>
@@ -193,7 +189,7 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, int? 
         + (backupKey is null ? "" : $"\n  backup-keys = [\"{backupKey}\"]");
 
     private string KeySettings => HasSigner
-        ? $$"""signer { address = "{{SignerAddress}}", token-file = "{{SignerToken}}" }"""
+        ? $"signer.address = \"{SignerAddress}\""
         : $"key-file = \"{KeyFile}\"";
 
     private string OpsSettings => IsIndependent

@@ -10,6 +10,7 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
     public const string Home = "/var/lib/hotstuff";
 
     private const string Program = "/usr/local/bin/hotstuff";
+    private const string Socket = $"{Home}/{ReplicaMachine.SocketFolder}";
     private const string BackupUnit = "hotstuff-backup";
 
     // Gives each message one entry, with its priority. With this prefix, the program's own settings take precedence.
@@ -89,7 +90,7 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         Type=exec
         User={UnitOf(role)}
         WorkingDirectory={Home}/{role}
-        ReadWritePaths={Home}/{role}{(volume is null ? "" : $" {machine.FolderOn(volume)}")}{OptionalPathOf(role)}
+        ReadWritePaths={Home}/{role}{(volume is null ? "" : $" {machine.FolderOn(volume)}")}{FurtherPathOf(role)}
         ExecStart={CommandOf(role)}{(role == ReplicaMachine.Node && machine.Program is not null ? JournalFormat : "")}
         Restart=always
         RestartSec=5
@@ -124,6 +125,10 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
 
     private static string NodeUser => UnitOf(ReplicaMachine.Node);
 
+    // The socket inherits the node's group.
+    private static string MakeSocketFolder =>
+        $"\nmkdir -p {Socket}\nchown {UnitOf(ReplicaMachine.Signer)}:{NodeUser} {Socket}\nchmod 2750 {Socket}";
+
     private string FirstStartFile => $"{ReplicaMachine.Node}/{FirstStart.FileNameOf(machine.Validator.Replica)}";
 
     private IEnumerable<string> Timers => machine.BackupVolume is null ? [] : [$"{BackupUnit}.timer"];
@@ -135,8 +140,9 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
     private IEnumerable<string> Programs =>
         machine.Roles.Select(role => CommandOf(role).Split(' ')[0]).Union(Timers.Select(_ => Program), StringComparer.Ordinal);
 
-    // The replica must also run while the volume of the backups is missing.
-    private string OptionalPathOf(string role) => role == ReplicaMachine.Node && machine.PrivateValuesBackup is { } path ? $" -{path}" : "";
+    // The minus lets the replica run while the volume of the backups is missing.
+    private string FurtherPathOf(string role) =>
+        role == ReplicaMachine.Signer ? $" {Socket}" : machine.PrivateValuesBackup is { } path ? $" -{path}" : "";
 
     private string CommandOf(string role) => role == ReplicaMachine.Signer
         ? $"{Program} signer @{ReplicaMachine.SignerOptions}"
@@ -163,7 +169,7 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
           cd {Home}
         fi
         chmod 755 .
-        {string.Join("\n", machine.Roles.Select(UserOf))}
+        {string.Join("\n", machine.Roles.Select(UserOf))}{(machine.HasSigner ? MakeSocketFolder : "")}
         {string.Concat(Folders.Select(MakeFolder))}{Restore()}
         cp {string.Join(' ', Timers.Prepend("./*.service"))} /etc/systemd/system/
         systemctl daemon-reload
