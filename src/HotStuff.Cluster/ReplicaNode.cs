@@ -138,7 +138,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         StartAsync(settings, genesis, signer, stateMachine, loggers: null, cancellation: cancellation);
 
     /// <summary>Also takes the class names of Akka loggers, a Byzantine behaviour, and a wrapper of the store.</summary>
-    internal static Task<ReplicaNode> StartAsync(
+    internal static async Task<ReplicaNode> StartAsync(
         NodeSettings settings,
         Genesis genesis,
         IReplicaSigner signer,
@@ -146,14 +146,28 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         IReadOnlyList<string>? loggers = null,
         Func<Replica, EffectFilter>? misbehave = null,
         Func<IReplicaStore, IReplicaStore>? wrap = null,
-        CancellationToken cancellation = default) =>
-        StartCheckedAsync(NodeEnvironment.Real, _ => { }, settings, genesis, signer, stateMachine, loggers, misbehave, wrap, cancellation);
+        CancellationToken cancellation = default)
+    {
+        var node = await StartCheckedAsync(
+            NodeEnvironment.Real, _ => { }, settings, genesis, signer, stateMachine, loggers, misbehave, wrap, cancellation);
+        try
+        {
+            node.JoinOps();
+            return node;
+        }
+        catch
+        {
+            await node.StopAsync();
+            throw;
+        }
+    }
 
     /// <summary>Whether the next start would move the state to disk, because the chain has got a response quota since this one.</summary>
     internal bool WouldMoveToDisk(IStateMachine machine) =>
         !_settings.State.IsOnDisk && NodeStartup.PlaceState(_settings, _opened.Epochs.Now, machine).State.IsOnDisk;
 
     /// <summary>Lets a host check this replica's ports, as given by the stored epoch, before the replica contacts its peers.</summary>
+    /// <remarks>The node is not in the management cluster before <see cref="JoinOps"/>.</remarks>
     internal static async Task<ReplicaNode> StartCheckedAsync(
         NodeEnvironment environment,
         Action<ReplicaAddress> check,
@@ -258,7 +272,6 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
             background.Start(stopping => NodeMemory.KeepAsync(_settings, Genesis, _opened.Epochs, stopping));
             var time = _opened.Runtime.Time;
             background.Start(new ReadinessLog(new NodeObserver(this, time), Log, time).RunAsync);
-            JoinOps();
         }
         finally
         {

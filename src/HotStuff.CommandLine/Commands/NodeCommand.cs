@@ -101,6 +101,9 @@ internal sealed class NodeCommand : HostCommand
         if (starting.IsCanceled && stop.IsCancellationRequested)
             return ExitCode.Ok;
         await using var replica = await starting;
+        await ((Task)replica.Serving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!stop.IsCancellationRequested)
+            await replica.Serving;
 
         var stopped = replica.Node.WhenStopped;
         await Task.WhenAny(stopped, Task.Delay(Timeout.Infinite, stop));

@@ -12,11 +12,11 @@ internal sealed class ReplicaMetrics : IAsyncDisposable
     private readonly Task _refreshing;
 
     /// <summary>Reuses the HTTP port's instruments, if any.</summary>
-    public ReplicaMetrics(HostedReplica replica, NodeObserver observer)
+    public ReplicaMetrics(ReplicaNode node, NodeServices services, NodeObserver observer)
     {
-        if (replica.Metrics is null)
-            _own = new NodeMetrics(replica.Node, observer, () => 0);
-        _refreshing = RefreshAsync(replica.Metrics ?? _own!, _ended.Token);
+        if (services.Metrics is null)
+            _own = new NodeMetrics(node, observer, () => 0);
+        _refreshing = RefreshAsync(services.Metrics ?? _own!, _ended.Token);
     }
 
     public async ValueTask DisposeAsync()

@@ -20,7 +20,7 @@ internal sealed class ReplicaService(
     IHostApplicationLifetime host,
     IServiceProvider application,
     NoReplica? noReplica = null)
-    : IHostedService, IAsyncDisposable, IDisposable
+    : IHostedLifecycleService, IAsyncDisposable, IDisposable
 {
     // The web server stops first, and one open request makes it use up the host's whole shutdown timeout.
     private static readonly TimeSpan MinStopTime = TimeSpan.FromSeconds(8);
@@ -101,15 +101,7 @@ internal sealed class ReplicaService(
         }
         catch (HotStuffException problem)
         {
-            var written = problem switch
-            {
-                SettingsException setting => configuration.AsWritten(setting),
-                StoreException { IsWrongDirectory: true } =>
-                    configuration.AsWritten(new SettingsException($"hotstuff.data-directory: {problem.Message}", problem)),
-                _ => problem,
-            };
-            failure.Tell(written);
-            throw written;
+            throw Reported(problem);
         }
         catch (OperationCanceledException) when (host.ApplicationStopping.IsCancellationRequested)
         {
@@ -119,9 +111,36 @@ internal sealed class ReplicaService(
 
         _observer = new NodeObserver(_replica.Node, TimeProvider.System);
         _started.TrySetResult(_replica.Node.OpenToHost(_observer));
-        _metrics = new ReplicaMetrics(_replica, _observer);
         _ = StopHostWithReplicaAsync(_replica.Node);
     }
+
+    /// <summary>Waits for the replica's other ports only now, so that they do not delay the host's own web server.</summary>
+    public async Task StartedAsync(CancellationToken cancellationToken)
+    {
+        await CallerContext.LeaveAsync();
+        if (_replica is not { } replica || _observer is not { } observer)
+            return;
+        try
+        {
+            _metrics = new ReplicaMetrics(replica.Node, await replica.Serving, observer);
+        }
+        catch (HotStuffException problem)
+        {
+            await EndLookingAsync();
+            await replica.DisposeAsync();
+            throw Reported(problem);
+        }
+        catch (OperationCanceledException) when (host.ApplicationStopping.IsCancellationRequested)
+        {
+            // Stopping during startup is not a failure.
+        }
+    }
+
+    Task IHostedLifecycleService.StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IHostedLifecycleService.StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    Task IHostedLifecycleService.StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public async Task StopAsync(CancellationToken cancellationToken)
     {
@@ -157,6 +176,19 @@ internal sealed class ReplicaService(
     }
 
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    private HotStuffException Reported(HotStuffException problem)
+    {
+        var written = problem switch
+        {
+            SettingsException setting => configuration.AsWritten(setting),
+            StoreException { IsWrongDirectory: true } =>
+                configuration.AsWritten(new SettingsException($"hotstuff.data-directory: {problem.Message}", problem)),
+            _ => problem,
+        };
+        failure.Tell(written);
+        return written;
+    }
 
     private List<BackgroundService> WorkersThatStopTheHost() =>
         application.GetRequiredService<IOptions<HostOptions>>().Value

@@ -115,6 +115,29 @@ public sealed class OperatorPortTests : IDisposable
         Assert.Equal(["open"], ResultText.Lines(await AskAsync("shop status")));
     }
 
+    [Fact]
+    public async Task A_later_service_commits_while_the_command_port_is_opening_and_the_hosts_start_waits_for_both()
+    {
+        var committed = new TaskCompletionSource();
+        using var host = NewHost(services: services => services
+            .AddSingleton<ICommandPalette>(_ => committed.Task.Wait(Eventually.Deadline) ? new ShopPalette() : throw new TimeoutException())
+            .AddHostedService(provider => new FirstCommand(provider.GetRequiredService<IHotStuffClient>(), committed)));
+
+        await host.StartAsync();
+
+        Assert.Equal(["open"], ResultText.Lines(await AskAsync("shop status")));
+    }
+
+    [Fact]
+    public async Task A_port_that_fails_after_the_replica_has_started_fails_the_hosts_start_and_stops_the_replica()
+    {
+        using var host = NewHost(Port, services => services.AddSingleton<ICommandPalette>(_ => throw new SettingsException("no palette")));
+
+        Assert.Equal("no palette", (await Assert.ThrowsAsync<SettingsException>(() => host.StartAsync())).Message);
+
+        Assert.True(host.Services.GetRequiredService<ReplicaService>().Replica!.Node.WhenStopped.IsCompleted);
+    }
+
     private IHost NewHost(int port = 0, Action<IServiceCollection>? services = null)
     {
         var settings = _chain.Settings();
@@ -127,6 +150,17 @@ public sealed class OperatorPortTests : IDisposable
     {
         await using var client = await CommandClient.ConnectAsync(new CommandEndpoint("127.0.0.1", Port));
         return (await client.RunAsync(CommandWords.Split(command), _ => { }))!;
+    }
+
+    private sealed class FirstCommand(IHotStuffClient client, TaskCompletionSource committed) : IHostedService
+    {
+        public async Task StartAsync(CancellationToken cancellationToken)
+        {
+            await Counter.AddAsync(client, 1);
+            committed.SetResult();
+        }
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
     private sealed class ShopPalette : ICommandPalette
