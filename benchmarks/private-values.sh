@@ -27,11 +27,12 @@ measure() {
     'BEGIN { printf "%s: %d in %.1f s, %d/s, %d us of CPU time each, MiB of memory:%s\n", name, count, seconds, count / seconds, ticks / hertz * 1e6 / count, memory }'
 }
 
-measure 'warm-up, commands' $((count / 2)) 'plain?' > /dev/null
-measure 'warm-up, values' $((count / 2)) 'small?reader=beta&' > /dev/null
+measure 'warm-up, commands' "$count" 'plain?'
+measure 'warm-up, values' "$count" 'small?reader=beta&'
 measure 'plain commands' "$count" 'plain?'
 measure 'values of 1 kB' "$count" 'small?reader=beta&'
-measure 'ten times as many' $((10 * count)) 'small?reader=beta&'
+measure 'plain commands' "$count" 'plain?'
+measure 'ten times as many values' $((10 * count)) 'small?reader=beta&'
 
 head -c 100000000 /dev/urandom > "$work/file"
 dotnet "$depot" --Download "$work/file" --urls "https://127.0.0.1:$((port + 99))" \

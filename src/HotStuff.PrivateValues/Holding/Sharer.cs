@@ -14,7 +14,7 @@ internal sealed record ShareTerms(ImmutableArray<string> Readers, long EraseAt, 
 internal sealed class Sharer(Holder holder, Opener opener)
 {
     private readonly SemaphoreSlim _waiting = new(16 * Ids.PerPack);
-    private readonly SemaphoreSlim _commands = new(16);
+    private readonly SemaphoreSlim _commands = new(8);
 
     // The packs that are not stored yet, oldest first.
     private readonly List<List<Share>> _packs = [];

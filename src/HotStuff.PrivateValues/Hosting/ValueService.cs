@@ -11,7 +11,7 @@ namespace HotStuff.PrivateValues;
 internal sealed partial class ValueService : IHostedLifecycleService, IHealthCheck, IAsyncDisposable, IDisposable
 {
     private static readonly TimeSpan OpenPatience = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
 
     // A shorter problem is usually the restart of a member.

@@ -29,6 +29,8 @@ internal static class Ids
 
     public static Guid PackOf(Guid id) => InPack(id, 0);
 
+    public static int IndexOf(Guid id) => BytesOf(id)[^1];
+
     public static Guid InPack(Guid pack, int index)
     {
         Span<byte> bytes = stackalloc byte[Bytes];

@@ -42,8 +42,20 @@ internal sealed class ValueLedger(TypedStateMachine machine)
     public IEnumerable<ValueRow> RowsOf(string sender, Guid? after) =>
         Scan(Key(Kind.Row, sender), after).Select(entry => ValueRow.Read(entry.Value));
 
-    public IEnumerable<Guid> QueueOf(string holder, string sender, Work queue, Guid? after) =>
-        Scan(QueueKey(holder, sender, queue), after).Select(entry => Ids.Read(entry.Key.AsSpan(^Ids.Bytes)));
+    public IEnumerable<Guid> QueueOf(string holder, string sender, Work queue, Guid? after)
+    {
+        var prefix = QueueKey(holder, sender, queue);
+        var start = Ids.PackOf(after ?? Guid.Empty);
+        foreach (var (key, bits) in Entries.Scan([.. prefix, .. Ids.BytesOf(start)], KeyValueCommand.EndOf(prefix)))
+        {
+            var pack = Ids.Read(key.AsSpan(prefix.Length));
+            for (var index = after is { } last && pack == start ? Ids.IndexOf(last) + 1 : 0; index < Ids.PerPack; index++)
+            {
+                if ((bits[index / 8] & (1 << (index % 8))) != 0)
+                    yield return Ids.InPack(pack, index);
+            }
+        }
+    }
 
     public IEnumerable<(string Sender, Account Account)> AccountsOf(string holder) => Scan(Key(Kind.Account, holder), after: null)
         .Select(entry => (Convert.ToHexStringLower(entry.Key.AsSpan(^Ids.MemberBytes)), ReadAccount(entry.Value)));
@@ -155,16 +167,17 @@ internal sealed class ValueLedger(TypedStateMachine machine)
     {
         var (holder, before) = row.Holders[index];
         row.Holders[index].State = state;
-        var (values, bytes, queued) = AccountOf(holder, row.Sender);
+        var key = AccountKey(holder, row.Sender);
+        var (values, bytes, queued) = ReadAccount(Entries.Find(key));
         if (QueueFor(row, before) is { } left)
         {
-            Entries.Delete([.. QueueKey(holder, row.Sender, left), .. Ids.BytesOf(row.Id)]);
+            Toggle(QueueKey(holder, row.Sender, left), row.Id);
             queued[(int)left]--;
         }
 
         if (QueueFor(row, state) is { } entered)
         {
-            Entries.Put([.. QueueKey(holder, row.Sender, entered), .. Ids.BytesOf(row.Id)], []);
+            Toggle(QueueKey(holder, row.Sender, entered), row.Id);
             queued[(int)entered]++;
         }
 
@@ -176,7 +189,19 @@ internal sealed class ValueLedger(TypedStateMachine machine)
         writer.Int64(bytes + (added * row.Length));
         foreach (var count in queued)
             writer.Int64(count);
-        Entries.Put(AccountKey(holder, row.Sender), account);
+        Entries.Put(key, account);
+    }
+
+    /// <summary>Adds an id to a queue, or removes it. A queue has one entry for each pack, with a bit for each value.</summary>
+    private void Toggle(byte[] queue, Guid id)
+    {
+        byte[] key = [.. queue, .. Ids.BytesOf(Ids.PackOf(id))];
+        var (bits, index) = (Entries.Find(key) ?? new byte[Ids.PerPack / 8], Ids.IndexOf(id));
+        bits[index / 8] ^= (byte)(1 << (index % 8));
+        if (bits.AsSpan().ContainsAnyExcept((byte)0))
+            Entries.Put(key, bits);
+        else
+            Entries.Delete(key);
     }
 
     private void Remove(ValueRow row)
@@ -191,7 +216,7 @@ internal sealed class ValueLedger(TypedStateMachine machine)
             Entries.Delete([.. Key(Kind.Request, row.Sender), .. row.Request]);
         Entries.Delete(Key(Kind.Row, row.Sender, row.Id));
         var pack = Ids.PackOf(row.Id);
-        var hasMore = Entries.Contains(Key(Kind.Row, row.Sender, Ids.InPack(pack, Ids.BytesOf(row.Id)[^1] + 1)));
+        var hasMore = Entries.Contains(Key(Kind.Row, row.Sender, Ids.InPack(pack, Ids.IndexOf(row.Id) + 1)));
         if (hasMore || RowsOfPack(row.Sender, pack).Any() || TimerOf(row.Sender, pack) is not { } timer)
             return;
         machine.TimerQueue.Cancel(timer);

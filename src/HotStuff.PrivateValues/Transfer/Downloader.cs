@@ -44,7 +44,7 @@ internal sealed class Downloader(IValueNetwork network, TimeProvider time)
             string? reason;
             try
             {
-                await using var response = await network.FetchAsync(holder, request.ToBytes(), deadline.Token);
+                await using var response = await network.FetchAsync(holder, request, deadline.Token);
                 reason = await transfer.ReceiveAsync(response, wanted);
             }
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)

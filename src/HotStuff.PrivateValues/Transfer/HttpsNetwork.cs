@@ -71,12 +71,13 @@ internal sealed class HttpsNetwork(Func<IPEndPoint> address, Func<Peer, IReadOnl
         return new Contact(new Uri(_web.Urls.First()).Port, FingerprintOf(_certificate));
     }
 
-    public async Task<Stream> FetchAsync(Peer holder, byte[] request, CancellationToken cancellation)
+    public async Task<Stream> FetchAsync(Peer holder, FetchRequest request, CancellationToken cancellation)
     {
         if (hostsOf(holder) is not [var host, ..])
-            throw new TransferException($"has no validator, so its host is unknown: set {PrivateValueOptions.Section}:Hosts:{holder.Name}");
+            throw new TransferException($"has no known validator: set {PrivateValueOptions.Section}:Hosts:{holder.Name}");
         var place = HostNames.WithPort(host, holder.Contact!.Port);
-        using var message = new HttpRequestMessage(HttpMethod.Post, $"https://member{Route}") { Content = new ByteArrayContent(request) };
+        using var message = new HttpRequestMessage(HttpMethod.Post, $"https://member{Route}");
+        message.Content = new ByteArrayContent(request.ToBytes());
         try
         {
             var response = await ClientOf(holder).SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellation);
@@ -149,19 +150,20 @@ internal sealed class HttpsNetwork(Func<IPEndPoint> address, Func<Peer, IReadOnl
     /// <summary>Returns the status of a failure, or null.</summary>
     private async Task<int?> RespondAsync(HttpContext http, ValueServer server)
     {
-        var fingerprint = FingerprintOf(http.Connection.ClientCertificate);
-        if (!server.IsAdmitted(fingerprint))
-            return StatusCodes.Status403Forbidden;
         if (http.Request is not { Method: "POST", Path.Value: Route })
             return StatusCodes.Status404NotFound;
-        using var permit = await _requests.AcquireAsync(fingerprint, cancellationToken: http.RequestAborted);
+        using var body = new MemoryStream();
+        await http.Request.Body.CopyToAsync(body, http.RequestAborted);
+        var fingerprint = FingerprintOf(http.Connection.ClientCertificate);
+        if (FetchRequest.TryRead(body.ToArray()) is not { } request || !server.IsAdmitted(fingerprint, request.Reader))
+            return StatusCodes.Status403Forbidden;
+        // By member, because a member can publish any number of certificates, one after the other.
+        using var permit = await _requests.AcquireAsync(request.Reader, cancellationToken: http.RequestAborted);
         if (!permit.IsAcquired)
             return StatusCodes.Status429TooManyRequests;
-        using var request = new MemoryStream();
-        await http.Request.Body.CopyToAsync(request, http.RequestAborted);
         try
         {
-            var isServed = await server.RespondAsync(fingerprint, request.ToArray(), http.Response.Body, http.RequestAborted);
+            var isServed = await server.RespondAsync(fingerprint, request, http.Response.Body, http.RequestAborted);
             return isServed ? null : StatusCodes.Status403Forbidden;
         }
         catch (HotStuffException) when (!http.Response.HasStarted)

@@ -6,9 +6,9 @@ internal interface IValueNetwork : IAsyncDisposable
     /// <summary>Starts to serve, and returns the contact to publish.</summary>
     Task<Contact> ListenAsync(ValueServer server, CancellationToken cancellation);
 
-    /// <summary>Sends a <see cref="FetchRequest"/> to a member that has a contact, and returns the response.</summary>
+    /// <summary>Sends a request to a member that has a contact, and returns the response.</summary>
     /// <exception cref="TransferException">The member cannot be reached, or has rejected the request.</exception>
-    Task<Stream> FetchAsync(Peer holder, byte[] request, CancellationToken cancellation);
+    Task<Stream> FetchAsync(Peer holder, FetchRequest request, CancellationToken cancellation);
 }
 
 /// <summary>A failure of another member. The message has nothing that the member has chosen, so it may be logged.</summary>
@@ -28,7 +28,7 @@ internal sealed record FetchRequest(string Reader, string Sender, ImmutableArray
         ? new FetchRequest(
             Convert.ToHexStringLower(bytes, 0, Ids.MemberBytes),
             Convert.ToHexStringLower(bytes, Ids.MemberBytes, Ids.MemberBytes),
-            [.. bytes[HeadBytes..].Chunk(Ids.Bytes).Select(id => Ids.Read(id))])
+            [.. bytes[HeadBytes..].Chunk(Ids.Bytes).Select(id => Ids.Read(id)).Distinct()])
         : null;
 
     public byte[] ToBytes() => [.. Convert.FromHexString(Reader), .. Convert.FromHexString(Sender), .. Values.SelectMany(Ids.BytesOf)];

@@ -17,7 +17,7 @@ internal sealed class MemoryNetwork : IValueNetwork
         return Task.FromResult(new Contact(Port: 1, _fingerprint));
     }
 
-    public async Task<Stream> FetchAsync(Peer holder, byte[] request, CancellationToken cancellation)
+    public async Task<Stream> FetchAsync(Peer holder, FetchRequest request, CancellationToken cancellation)
     {
         if (!Servers.TryGetValue(holder.Contact!.Fingerprint, out var known) || !known.TryGetTarget(out var server))
             throw new TransferException("is not running");

@@ -5,18 +5,19 @@ namespace HotStuff.PrivateValues;
 /// <summary>Serves the values that this member holds to their sender and their readers.</summary>
 internal sealed class ValueServer(Holder holder)
 {
-    private volatile HashSet<string> _fingerprints = [];
+    private volatile ILookup<string?, string> _membersByFingerprint = Array.Empty<string>().ToLookup(_ => (string?)null);
 
     /// <summary>Sets who may connect. The chain still decides on each request.</summary>
-    public void Admit(IEnumerable<Peer> members) => _fingerprints = [.. members.Select(one => one.Contact?.Fingerprint).OfType<string>()];
+    public void Admit(IEnumerable<Peer> members) =>
+        _membersByFingerprint = members.ToLookup(one => one.Contact?.Fingerprint, one => one.Id);
 
-    public bool IsAdmitted(string fingerprint) => _fingerprints.Contains(fingerprint);
+    public bool IsAdmitted(string fingerprint) => _membersByFingerprint.Contains(fingerprint);
 
-    /// <summary>False if the request is malformed, or if the certificate is not that of the current member that it names.</summary>
-    public async Task<bool> RespondAsync(string fingerprint, byte[] bytes, Stream response, CancellationToken cancellation)
+    public bool IsAdmitted(string fingerprint, string member) => _membersByFingerprint[fingerprint].Contains(member);
+
+    /// <summary>False if the certificate is not that of the current member that the request names.</summary>
+    public async Task<bool> RespondAsync(string fingerprint, FetchRequest request, Stream response, CancellationToken cancellation)
     {
-        if (FetchRequest.TryRead(bytes) is not { } request || request.Values.Distinct().Count() < request.Values.Length)
-            return false;
         // The files of a host that has just returned may still have erased values.
         var (rows, members) = await holder.Chain.QueryAsync(request.Sender, request.Values, cancellation);
         // No member is looked up by its fingerprint, so publishing another's gains nothing and blocks nobody.

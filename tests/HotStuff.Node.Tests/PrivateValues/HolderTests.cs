@@ -123,7 +123,7 @@ public sealed class HolderTests : IAsyncLifetime
         async Task<List<byte>> FetchAsync(IValueNetwork network, string reader, string? fingerprint = null)
         {
             var holder = new Peer(_alpha.Id, "alpha", _alpha.Contact with { Fingerprint = fingerprint ?? _alpha.Contact.Fingerprint });
-            await using var response = await network.FetchAsync(holder, new FetchRequest(reader, _alpha.Id, [value.Id]).ToBytes(), default);
+            await using var response = await network.FetchAsync(holder, new FetchRequest(reader, _alpha.Id, [value.Id]), default);
             using var bytes = new MemoryStream();
             await response.CopyToAsync(bytes);
             return [.. bytes.ToArray()];
@@ -274,6 +274,20 @@ public sealed class HolderTests : IAsyncLifetime
         Assert.Empty(_world.PlacesOf(_secret));
     }
 
+    [Fact]
+    public async Task A_second_host_of_a_member_is_reported()
+    {
+        await _alpha.WorkAsync();
+        for (var round = 0; round < 2; round++)
+        {
+            await _alpha.Holder.Chain.SendAsync(new PublishPrivateContact(_beta.Contact), default);
+            await _alpha.WorkAsync();
+        }
+
+        Assert.Contains("another host of this member", _alpha.Problems, StringComparison.Ordinal);
+        Assert.Contains(new Peer(_alpha.Id, "alpha", _alpha.Contact), (await _beta.Holder.ReadOverviewAsync(default)).Members);
+    }
+
     private List<byte[]> KeysFrom(byte[] prefix)
     {
         var keys = new List<byte[]>();
@@ -301,7 +315,7 @@ public sealed class HolderTests : IAsyncLifetime
 
         public Task<Contact> ListenAsync(ValueServer server, CancellationToken cancellation) => _inner.ListenAsync(server, cancellation);
 
-        public async Task<Stream> FetchAsync(Peer holder, byte[] request, CancellationToken cancellation)
+        public async Task<Stream> FetchAsync(Peer holder, FetchRequest request, CancellationToken cancellation)
         {
             var (bytes, pipe) = (((MemoryStream)await _inner.FetchAsync(holder, request, cancellation)).ToArray(), new Pipe());
             _ = Task.Run(
