@@ -16,6 +16,8 @@ internal sealed class HostedValues(IServiceProvider services, IConfiguration con
 
     public bool IsEnabled => Options.Enabled && !DocumentHost.IsAsked;
 
+    public bool HasGrant => ClientCapabilities.Of(Client) is not ({ Observer: not null } or { Reconnecting.Options.Credentials: null });
+
     /// <summary>Whether a test has replaced the chain, so that the host must use neither files nor ports.</summary>
     public bool IsInTest => services.GetService<NoReplica>() is not null;
 

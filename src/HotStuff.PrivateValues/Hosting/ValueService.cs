@@ -51,7 +51,7 @@ internal sealed partial class ValueService : IHostedLifecycleService, IHealthChe
         try
         {
             // A host without a grant, such as an observer's, acts for no member.
-            if (!_hosted.IsEnabled || ClientCapabilities.Of(_hosted.Client).Reconnecting is { Options.Credentials: null })
+            if (!_hosted.IsEnabled || !_hosted.HasGrant)
             {
                 _started.SetException(Refusals.Of(
                     PrivateValueProblem.ValueForbidden, "this host has no private values, because it has no grant or they are disabled"));
