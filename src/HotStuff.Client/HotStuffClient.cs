@@ -44,7 +44,7 @@ public sealed class HotStuffClient : IHotStuffClient
         Runtime = _connection.Runtime,
         Limits = () => _connection.Epochs.Latest.Limits,
         Epoch = () => _connection.Epochs.Latest.Epoch,
-        History = () => _connection.EpochsUpTo(_connection.Links.Current.Epoch).All
+        History = () => _connection.EpochsUpTo(_connection.Links.Latest.Epoch).All
             .LastOrDefault(epoch => epoch.Salvage is not null)?.Salvage?.Number ?? 0,
         HostsOf = member =>
         [

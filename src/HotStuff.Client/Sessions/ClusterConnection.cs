@@ -67,7 +67,9 @@ internal sealed class ClusterConnection : IAsyncDisposable
     public Subscriptions Subscriptions { get; }
 
     /// <summary>Why the client may be unable to connect, or what to do about it; null if nothing suggests either.</summary>
-    public string? Advice => _epochTracker.Dispute ?? _witnessed.Advice(Links.Latest);
+    public string? Advice => _epochTracker.Dispute ?? (_epochTracker.Unbegun is [var salvage, ..]
+        ? $"too few validators run the salvage that begins epoch {salvage.Latest.Epoch.Number}: start the others, or stop those that do"
+        : _witnessed.Advice(Links.Latest));
 
     /// <summary>Null while f+1 validators are connected.</summary>
     public string? WhyTooFewReplicas => (Links.Up, Links.Current.Committee.OneHonest) is var (up, needed) && up < needed
@@ -138,7 +140,8 @@ internal sealed class ClusterConnection : IAsyncDisposable
     {
         if (Links.Latest != epoch || _epochTracker.IsComparing)
             return _epochTracker.Dispute ?? $"epoch {epoch.Epoch.Number} ended during the request: try again";
-        var ahead = epoch.All.Union(Links.Kept).Where(link => link.ClaimedEpoch > epoch.Epoch).ToList();
+        var ahead = epoch.All.Union(Links.Kept).Where(link => link.ClaimedEpoch > epoch.Epoch)
+            .Where(link => !_epochTracker.Unbegun.Any(salvage => link.Claim.IsIn(salvage.Latest.Epoch, salvage))).ToList();
         var isOutdated = epoch.All.Count(ahead.Contains) >= epoch.Committee.OneHonest
             || (ahead.Count > 0 && epoch.All.Except(ahead).Count(link => link.IsUp) < epoch.Committee.OneHonest);
         return isOutdated
@@ -267,20 +270,15 @@ internal sealed class ClusterConnection : IAsyncDisposable
         Commands.RefreshGrant();
     }
 
-    /// <summary>
-    /// Enters a later epoch as soon as it is verified, because the keys of the earlier one may be retired. A salvage may have been
-    /// cancelled, so it also needs f+1 validators in it.
-    /// </summary>
+    /// <summary>Enters a later epoch as soon as it is verified, because the keys of the earlier one may be retired.</summary>
     private void TryEnterLaterEpoch()
     {
         _epochTracker.Ask();
         if (_epochTracker.Conflict is { } conflict)
             _enough.TrySetException(new HotStuffClientException(ClientFailure.WrongChain, $"{conflict}; {Genesis.AskForRecentFile}"));
-        var latest = Links.Latest;
-        var hasBegun = latest.Configuration.Salvage is null || WitnessedEpochs.WitnessesOf(latest, Epochs) >= latest.Committee.OneHonest;
         if (!_epochTracker.IsUpToDate || !_quorum.Task.IsCompleted)
             _timer.TickSoon();
-        if (latest != Links.Current && hasBegun && Commands.Enter(latest) is { } left)
+        if (Links.Latest is var latest && latest != Links.Current && Commands.Enter(latest) is { } left)
         {
             HandleSalvages(left, latest.Configuration);
             Subscriptions.EndAll();

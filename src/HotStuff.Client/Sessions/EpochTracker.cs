@@ -26,6 +26,7 @@ internal sealed class EpochTracker(WitnessedEpochs witnessed, LinkPool links, Ti
     private volatile Hesitation _hesitation;
     private volatile bool _compares = true;
     private volatile bool _isConnected;
+    private volatile List<EpochChain> _unbegun = [];
     private bool _hasLostEpochs;
     private Epoch _highest;
     private long? _comparedSince;
@@ -40,6 +41,9 @@ internal sealed class EpochTracker(WitnessedEpochs witnessed, LinkPool links, Ti
     public bool IsComparing => _hesitation != Hesitation.None;
 
     public EpochChain Chain => _chain;
+
+    /// <summary>The proven chains that end in a salvage with too few witnesses. The members may have cancelled it.</summary>
+    public IReadOnlyList<EpochChain> Unbegun => _unbegun;
 
     public bool IsUpToDate
     {
@@ -69,7 +73,7 @@ internal sealed class EpochTracker(WitnessedEpochs witnessed, LinkPool links, Ti
     {
         lock (_lock)
         {
-            if ((DeniedBy(links.Latest) ?? DeniedBy(links.BeforeSalvage)) is { } kept)
+            if (witnessed.TakeDenials(links.Latest, _chain) is { } kept)
                 ReturnTo(kept);
             Choose();
             witnessed.Observe(links.Latest, _chain);
@@ -116,28 +120,32 @@ internal sealed class EpochTracker(WitnessedEpochs witnessed, LinkPool links, Ti
 
     private bool OwesProof(ReplicaLink link) => link.ClaimedEpoch > ProvenBy(link).Latest.Epoch && link.Claim.ForkWith(_chain) is null;
 
-    private EpochChain? DeniedBy(EpochLinks? validators) => validators is null ? null : witnessed.TakeDenials(validators, _chain);
-
     // A connected client keeps its validators until it has verified their history, because the earlier ones may have retired.
     private void ReturnTo(EpochChain kept)
     {
-        _hasLostEpochs |= _isConnected && links.Current.Epoch > kept.Latest.Epoch;
-        if (!_isConnected || links.BeforeSalvage is not null || links.Latest.Choice(_isConnected).IsWitnessed(kept))
+        if (!_isConnected || links.Latest.Choice(_isConnected).IsWitnessed(kept))
             links.Follow(kept);
-        (_chain, _compares, _highest) = (kept, !_isConnected, kept.Latest.Epoch);
+        (_chain, _hasLostEpochs, _compares, _highest) = (kept, _isConnected, !_isConnected, kept.Latest.Epoch);
     }
 
     private void Choose()
     {
         DropObsoleteProofs();
-        if (Conflict is not null || (_proofs.Count == 0 && !IsComparing))
+        if (Conflict is not null || (_proofs.Count == 0 && _unbegun.Count == 0 && !IsComparing))
             return;
+        // A salvage may give its validators other keys and addresses, so its witnesses need links of their own.
+        var salvages = _proofs.Values.Select(proof => proof.Chain)
+            .Where(chain => chain.Latest.Salvage is not null && chain.Latest.Epoch > _chain.Latest.Epoch).ToList();
+        _unbegun = links.Consult(salvages).Where(one => !one.Links.Choice(_isConnected).IsWitnessed(one.Chain))
+            .Select(one => one.Chain).ToList();
         var validators = links.Next ?? links.Latest;
         var hasHeardAll = time.GetElapsedTime(_comparedSince ??= time.GetTimestamp()) >= MaxComparison
             || links.Kept.All(link => link.Tried.IsCompleted && !OwesProof(link));
-        var proofs = _proofs.Select(one => new ProvenChain(one.Value.Chain, validators.PositionOf(one.Key) >= 0));
+        var proofs = _proofs.Select(one => new ProvenChain(BegunPartOf(one.Value.Chain), validators.PositionOf(one.Key) >= 0));
         var (chosen, hesitation, dispute) = validators.Choice(_isConnected).Extend(_chain, proofs, hasHeardAll);
         if (chosen != _chain && _compares && hesitation != Hesitation.Conflict && !hasHeardAll && !HasQuorum(chosen, validators))
+            hesitation = Hesitation.Comparing;
+        if (_unbegun.Count > 0 && hesitation == Hesitation.None && !hasHeardAll)
             hesitation = Hesitation.Comparing;
         if (chosen != _chain && (_isConnected || hesitation == Hesitation.None))
         {
@@ -145,13 +153,17 @@ internal sealed class EpochTracker(WitnessedEpochs witnessed, LinkPool links, Ti
             links.Follow(chosen);
             (_chain, _compares) = (chosen, false);
             DropObsoleteProofs();
+            links.Consult(_unbegun);
         }
 
         (Dispute, _hesitation) = (dispute, hesitation);
     }
 
+    private EpochChain BegunPartOf(EpochChain proven) =>
+        _unbegun.Exists(one => one.End!.Statement == proven.End?.Statement) ? proven.UpTo(proven.End!.Statement.Epoch) : proven;
+
     private bool HasQuorum(EpochChain chosen, EpochLinks validators) =>
-        validators.All.Count(link => ProvenBy(link).End?.Statement == chosen.End!.Statement && !OwesProof(link))
+        validators.All.Count(link => BegunPartOf(ProvenBy(link)).End?.Statement == chosen.End!.Statement && !OwesProof(link))
         >= validators.Committee.Quorum;
 
     // A replica that connects again may have been restored meanwhile.

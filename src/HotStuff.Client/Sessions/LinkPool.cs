@@ -21,8 +21,8 @@ internal sealed class LinkPool : IAsyncDisposable
     private readonly EpochLinks? _guides;
     private volatile EpochLinks _current;
     private volatile EpochLinks _latest;
-    private volatile EpochLinks? _beforeSalvage;
     private ImmutableArray<ReplicaLink> _kept = [];
+    private Dictionary<EndStatement, EpochLinks> _consulted = [];
     private long _malformed;
     private bool _isStarted;
     private uint _suggested;
@@ -56,9 +56,6 @@ internal sealed class LinkPool : IAsyncDisposable
 
     /// <summary>Links of the latest verified epoch. The client enters it next.</summary>
     public EpochLinks Latest => _latest;
-
-    /// <summary>Links of the epoch before the latest, if that is a salvage which the client has not entered. It may be cancelled.</summary>
-    public EpochLinks? BeforeSalvage => _beforeSalvage;
 
     /// <summary>Links of the epoch file, until that epoch begins.</summary>
     public EpochLinks? Next => _guides is { } guides && guides.Epoch > _latest.Epoch ? guides : null;
@@ -102,10 +99,22 @@ internal sealed class LinkPool : IAsyncDisposable
     {
         lock (_lock)
         {
-            var end = chain.End?.Statement;
-            _latest = end == _current.Opening ? _current : LinksTo(chain.Latest, end);
-            _beforeSalvage = _latest == _current || chain.Latest.Salvage is null ? null : LinksTo(chain.Find(end!.Value.Epoch)!);
+            _latest = LinksTo(chain.Latest, chain.End?.Statement.Height ?? Height.Genesis);
             KeepNeeded();
+        }
+    }
+
+    /// <summary>Keeps links to the validators of these chains' latest epochs, instead of those of the last call.</summary>
+    public List<(EpochChain Chain, EpochLinks Links)> Consult(IEnumerable<EpochChain> chains)
+    {
+        lock (_lock)
+        {
+            var consulted = chains.DistinctBy(chain => chain.End!.Statement)
+                .Select(chain => (Chain: chain, Links: _consulted.GetValueOrDefault(chain.End!.Statement) ?? LinksTo(chain.Latest)))
+                .ToList();
+            _consulted = consulted.ToDictionary(one => one.Chain.End!.Statement, one => one.Links);
+            KeepNeeded();
+            return consulted;
         }
     }
 
@@ -121,7 +130,7 @@ internal sealed class LinkPool : IAsyncDisposable
         {
             var last = _current.Committee.ValidatorAt(_last % _current.Committee.Size);
             _last = Math.Max(0, next.Committee.PositionOf(last));
-            (_current, _beforeSalvage) = (next, null);
+            _current = next;
             _suggestedBy.Clear();
             KeepNeeded();
         }
@@ -213,9 +222,9 @@ internal sealed class LinkPool : IAsyncDisposable
     private int[] Shuffled(int count) => [.. Enumerable.Range(0, count).OrderBy(_ => _options.Runtime.RandomBelow(int.MaxValue))];
 
     /// <summary>Reuses a link to the same key if it is up, whatever the epoch lists, or if its address is unchanged.</summary>
-    private EpochLinks LinksTo(EpochConfiguration configuration, EndStatement? opening = null)
+    private EpochLinks LinksTo(EpochConfiguration configuration, Height start = default)
     {
-        return new EpochLinks(configuration, [.. configuration.Validators.Select(LinkTo)], opening);
+        return new EpochLinks(configuration, [.. configuration.Validators.Select(LinkTo)], start);
 
         ReplicaLink LinkTo(Validator described)
         {
@@ -227,8 +236,11 @@ internal sealed class LinkPool : IAsyncDisposable
 
     private void KeepNeeded()
     {
+        var needed = _current.All.Union(_latest.All).Union(_consulted.Values.SelectMany(epoch => epoch.All));
+        if (Next is { } next)
+            needed = needed.Union(next.All);
         var before = _kept;
-        _kept = [.. new[] { _current, _latest, _beforeSalvage, Next }.SelectMany(epoch => epoch?.All ?? []).Distinct()];
+        _kept = [.. needed];
         if (!_isStarted)
             return;
 
@@ -251,7 +263,7 @@ internal sealed class LinkPool : IAsyncDisposable
 }
 
 /// <summary>Immutable list of links to one epoch's validators, in committee order.</summary>
-internal sealed class EpochLinks(EpochConfiguration configuration, ImmutableArray<ReplicaLink> all, EndStatement? opening)
+internal sealed class EpochLinks(EpochConfiguration configuration, ImmutableArray<ReplicaLink> all, Height start)
 {
     public EpochConfiguration Configuration => configuration;
 
@@ -262,11 +274,8 @@ internal sealed class EpochLinks(EpochConfiguration configuration, ImmutableArra
 
     public ImmutableArray<ReplicaLink> All => all;
 
-    /// <summary>The end of the previous epoch, which tells epochs of the same number apart.</summary>
-    public EndStatement? Opening => opening;
-
     /// <summary>Certified height of the previous epoch's closing block. After a salvage it may be below heights seen before.</summary>
-    public Height Start => opening?.Height ?? Height.Genesis;
+    public Height Start => start;
 
     /// <summary>What these validators say about their histories now.</summary>
     public ClientChoice Choice(bool isConnected) => new(Committee, [.. all.Select(link => link.Claim)], isConnected);

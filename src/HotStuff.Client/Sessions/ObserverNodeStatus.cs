@@ -11,7 +11,7 @@ internal static class ObserverNodeStatus
             return [];
         var all = epoch.Observers.Select(connection.Addresses.Present)
             .Select(observer => new ReplicaLink(observer, options, connection.HelloSession, keys, connection));
-        var links = new EpochLinks(epoch, [.. all], opening: null) { Committee = order };
+        var links = new EpochLinks(epoch, [.. all], start: default) { Committee = order };
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var running = links.All.Select(link => options.Runtime.Run(() => link.RunAsync(stop.Token))).ToList();
         try

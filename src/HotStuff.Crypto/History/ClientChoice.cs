@@ -56,9 +56,14 @@ internal sealed record ClientChoice(Committee Committee, IReadOnlyList<HistoryCl
         }
     }
 
-    /// <summary>Whether f+1 validators are in the latest of these epochs. Only then does the client remember them.</summary>
-    public bool IsWitnessed(EpochChain verified) =>
-        Claims.Count(claim => claim.IsIn(verified.Latest.Epoch, verified)) >= Committee.OneHonest;
+    /// <summary>Whether f+1 validators are in the latest of these epochs. Only then is it remembered, or followed as a salvage.</summary>
+    /// <remarks>A cancelled salvage may list so few validators that its f is 0, so the f of the epoch before counts too.</remarks>
+    public bool IsWitnessed(EpochChain verified)
+    {
+        var before = verified.Latest.Salvage is null ? Committee : verified.Find(verified.End!.Statement.Epoch)!.Committee;
+        return Claims.Count(claim => claim.IsIn(verified.Latest.Epoch, verified))
+            >= Math.Clamp(before.OneHonest, Committee.OneHonest, Committee.Size);
+    }
 
     /// <summary>The last epoch to keep if a quorum denies the later ones; otherwise null.</summary>
     public Epoch? LastUndenied(EpochChain verified)

@@ -56,31 +56,41 @@ public sealed class RestoredChainTests : IAsyncLifetime
         Assert.Equal(Command, (await client.SubmitAsync(Command).Soon()).Result.ToArray());
     }
 
-    [Fact]
-    public async Task One_validator_that_shows_a_cancelled_restore_with_other_keys_while_the_rest_are_down_changes_nothing_for_a_client()
+    [Theory]
+    [InlineData(4, 3)]
+    [InlineData(3, 0)]
+    [InlineData(3, 1)]
+    public async Task One_validator_that_starts_a_cancelled_restore_while_the_rest_are_down_moves_no_client(int size, int rotated)
     {
-        var first = EpochChain.Of(_cluster.Genesis);
-        var rotated = first.Latest.Validators.Select(one =>
-        {
-            using var keys = ReplicaKeys.Create(first.Latest, one.Replica).CreateSigner();
-            return one.Replica.Index == 3 ? one : new Validator(one.Replica, keys.IdentityKey, keys.ShareKey, one.Address);
-        });
-        var draft = NextEpoch.Draft(first.Latest, rotated, salvage: _restored.Latest.Salvage);
         var changes = 0;
         await using var client = await _cluster.ConnectToAllAsync(options => options with { HistoryChanged = _ => changes++ });
-        var (history, ports) = (client.Capabilities.History(), _cluster.Replicas.ConvertAll(replica => replica.Listener.LocalEndPoint.Port));
-        foreach (var replica in _cluster.Replicas[..3])
-            await replica.DisposeAsync();
+        var ports = await StopAsync(0, 1, 2);
 
-        _cluster[3].Enter(FakeCluster.Prove(first, draft, new Height(1), _cluster.SignerOf));
-        await Eventually.Holds(() => client.Capabilities.Epoch() == new Epoch(1));
-        Assert.Equal(history, client.Capabilities.History());
-        foreach (var i in Enumerable.Range(0, 3))
-            await _cluster[i].StartAsync(_cluster.ListenerOptions(i) with { Port = ports[i] });
+        _cluster[3].Enter(Salvaged(nonce: 2, size, rotated));
+        var status = await HotStuffClient.AskStatusAsync(new ClientOptions { Genesis = _cluster.Genesis }, includeDigest: false, Eventually.Deadline);
+        await StartAsync(ports);
 
+        Assert.Equal((Epoch.Genesis, null), (status.Epochs!.Latest.Epoch, status.WhyOutdated));
+        Assert.StartsWith("too few validators run the salvage", status.Advice, StringComparison.Ordinal);
         Assert.Equal(Command, (await client.SubmitAsync(Command).Soon()).Result.ToArray());
-        await Eventually.Holds(() => client.Capabilities.Epoch() == Epoch.Genesis);
-        Assert.Equal(0, changes);
+        Assert.Equal((0, Epoch.Genesis), (changes, client.Capabilities.Epoch()));
+    }
+
+    [Fact]
+    public async Task A_client_follows_a_restore_with_new_keys_while_one_validator_stays_in_a_cancelled_one()
+    {
+        var told = new TaskCompletionSource<Epoch>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var client = await _cluster.ConnectToAllAsync(options => options with { HistoryChanged = told.SetResult });
+        var ports = await StopAsync(0, 1, 2);
+        _cluster[3].Enter(Salvaged(nonce: 2, size: 4, rotated: 2));
+        await HotStuffClient.AskStatusAsync(new ClientOptions { Genesis = _cluster.Genesis }, includeDigest: false, Eventually.Deadline);
+
+        var real = Salvaged(nonce: 3, size: 4, rotated: 2);
+        await StartAsync(ports, real);
+
+        Assert.Equal(new Epoch(1), await told.Task.Soon());
+        Assert.Equal(real.Latest.Salvage!.Number, client.Capabilities.History());
+        Assert.Equal(Command, (await client.SubmitAsync(Command).Soon()).Result.ToArray());
     }
 
     [Theory]
@@ -109,5 +119,32 @@ public sealed class RestoredChainTests : IAsyncLifetime
         var current = (await client.SubmitWithReceiptAsync(Command).Soon()).Receipt;
         Assert.NotNull(current.Verify(_cluster.Genesis, out _));
         Assert.Null(new Receipt(lost.Content with { Handovers = current.Content.Handovers }).Verify(_cluster.Genesis, out _));
+    }
+
+    /// <summary>A salvage that keeps the last <paramref name="size"/> validators, and gives the first of them new keys.</summary>
+    private EpochChain Salvaged(long nonce, int size, int rotated)
+    {
+        var first = EpochChain.Of(_cluster.Genesis);
+        var validators = first.Latest.Validators.TakeLast(size).Select((one, i) => i < rotated ? _cluster.Renew(first.Latest, one) : one);
+        var salvage = Salvage.Of(Block.GenesisCertificate(first.Latest.ChainId), new([nonce]));
+        return FakeCluster.Prove(first, NextEpoch.Draft(first.Latest, [.. validators], salvage: salvage), new Height(1), _cluster.SignerOf);
+    }
+
+    private async Task<Dictionary<int, int>> StopAsync(params int[] replicas)
+    {
+        var ports = replicas.ToDictionary(replica => replica, replica => _cluster[replica].Listener.LocalEndPoint.Port);
+        foreach (var replica in replicas)
+            await _cluster[replica].DisposeAsync();
+        return ports;
+    }
+
+    private async Task StartAsync(Dictionary<int, int> ports, EpochChain? chain = null)
+    {
+        foreach (var (replica, port) in ports)
+        {
+            await _cluster[replica].StartAsync(_cluster.ListenerOptions(replica) with { Port = port });
+            if (chain is not null)
+                _cluster[replica].Enter(chain);
+        }
     }
 }

@@ -85,6 +85,13 @@ internal sealed class FakeCluster : IAsyncDisposable
         }
     }
 
+    /// <summary>The validator with new keys, which its replica takes when it enters an epoch that lists them.</summary>
+    public Validator Renew(EpochConfiguration current, Validator validator)
+    {
+        _later.Add(ReplicaKeys.Create(current, validator.Replica).CreateSigner());
+        return new Validator(validator.Replica, _later[^1].IdentityKey, _later[^1].ShareKey, validator.Address);
+    }
+
     /// <summary>Appends an epoch, with a quorum's signatures on the end of the previous one.</summary>
     public static EpochChain Prove(EpochChain chain, NextEpoch next, Height closing, Func<Validator, ReplicaSigner> signerOf)
     {
