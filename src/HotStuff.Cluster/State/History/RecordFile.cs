@@ -19,7 +19,7 @@ internal enum RecordKind : byte
     UncommittedBlock = 8,
     End = 9,
     Checksums = 10,
-    LacksKeyChanges = 11,
+    LostRevocations = 11,
 }
 
 /// <summary>An unverified record. <paramref name="Next"/> is the offset after it.</summary>

@@ -81,7 +81,7 @@ internal sealed class RestoreCommand : FileCommand
         var history = arguments.GetValue(_ignoreChecksums) ? plan.History.WithoutChecksums() : plan.History;
         if (saved is not null)
         {
-            Backup.Write(history, saved.Stream, files.Progress, !plan.Carried.IsEmpty || plan.Copies.Any(copy => copy.LacksKeyChanges));
+            Backup.Write(history, saved.Stream, files.Progress, plan.LostRevocations);
             saved.Complete();
             await files.DeliverAsync();
             files.Report($"{save}: {BackupText.Describe(plan.History)}");
@@ -93,7 +93,10 @@ internal sealed class RestoreCommand : FileCommand
             new MachineFile(target.Path).Record(machine);
         // A seeded replica compares its results with the running ones, so it need not trust the checksums in somebody's copy.
         history = isSeed ? history.WithoutChecksums() : history;
-        RestoreId? id = isLost ? RestoreId.Of(history.Epochs, history.Last, (long)HostRuntime.Default.RandomNumber()) : null;
+        var nonce = (long)HostRuntime.Default.RandomNumber();
+        RestoreId? id = isLost
+            ? RestoreId.Of(history.Epochs, history.Last, nonce) with { Revocations = plan.LostRevocations }
+            : null;
         new Restoration(history) { Id = id, Progress = files.Progress }.Into(target, options.Genesis);
         if (isLost)
             RememberedEpochs.KeepOnly(remembering.Genesis, plan.History.Epochs);

@@ -29,6 +29,9 @@ internal sealed class EpochApproveCommand : FileCommand
 
     private readonly RestoredOption _restored = new("For a salvage: the id that your own hotstuff restore --lost-chain has printed");
     private readonly Option<string[]> _own = OpenCopies.OwnOption();
+    private readonly Option<bool> _keepOld = NewOption.Flag(
+        "--keep-old-keys", "For a salvage: signs although it does not repeat the revocations that your restore has given up");
+
     private readonly Option<bool> _yes = Confirmation.YesOption();
     private readonly CurrentReplicas _current = new("Your own copy of the genesis file; by default genesis.json beside the key file");
 
@@ -36,7 +39,7 @@ internal sealed class EpochApproveCommand : FileCommand
         : base("approve", "Lists everything that the next epoch changes, asks for confirmation, and signs it with replica keys.")
     {
         Add(_file);
-        Add(_keys, _merge, _digest, _vouchFor, _restored.Option, _own, _yes);
+        Add(_keys, _merge, _digest, _vouchFor, _restored.Option, _own, _keepOld, _yes);
         _current.AddTo(this);
     }
 
@@ -114,7 +117,8 @@ internal sealed class EpochApproveCommand : FileCommand
         if (chain is null || restores.Count == 0)
             throw ProblemException.Usage("a salvage needs --genesis, and --restored with the id that your own restore has printed");
         var salvage = VerifiedSalvage.Of(file, chain.Genesis, next);
-        if (restores.Select(salvage.WhyNotFor).FirstOrDefault(why => why is not null) is { } other)
+        var reasons = restores.Select(id => salvage.WhyNotFor(id) ?? (arguments.GetValue(_keepOld) ? null : salvage.WhyRevives(id)));
+        if (reasons.FirstOrDefault(why => why is not null) is { } other)
             throw new ProblemException($"{file} was not signed, because {other}");
         using var copies = new OpenCopies(chain, files, cancellation) { Own = OwnKnowledge.RememberedWith(chain.Genesis) };
         copies.AddOwn(arguments.GetValue(_own) ?? []);

@@ -36,30 +36,27 @@ internal sealed class EpochSalvageCommand : FileCommand
         using var copies = new OpenCopies(options, files, cancellationToken) { Own = OwnKnowledge.RememberedWith(options.Genesis) };
         var choices = new RestoreOptions { ToHeight = first.Height, KeepsOldKeys = _keys.KeepsOldKeys(arguments) };
         var plan = await _copies.PlanAsync(arguments, arguments.GetValue(_backup) ?? [], choices, copies, _current.LocalCluster(arguments));
-        if (!choices.KeepsOldKeys && plan.Copies.FirstOrDefault(copy => copy.LacksKeyChanges) is { } combined)
-        {
-            throw new ProblemException(
-                $"{combined.Name} was combined from copies that have later revocations or new keys, which a salvage from it would undo: "
-                + "name those copies instead, or give --keep-old-keys if you mean to undo them");
-        }
-
         if ((RestoreChecks.WhyNotWith(options.Genesis, plan.History) ?? RestoreChecks.WhyNotFor(restores, plan.History)) is { } whyNot)
             throw new ProblemException(whyNot);
         var report = new RestoreReport(plan);
         copies.Report([.. report.Findings(), .. await copies.FindNewerObserversAsync(plan), .. report.Consequences()]);
-        Save(arguments, options.Genesis, plan, Salvage.Of(plan.History.Certificate, new(restores.Select(id => id.Nonce))));
+        Save(arguments, options.Genesis, plan, [.. restores]);
         return ExitCode.Ok;
     }
 
-    private void Save(ParseResult arguments, Genesis genesis, RestorePlan plan, Salvage decision)
+    private void Save(ParseResult arguments, Genesis genesis, RestorePlan plan, List<RestoreId> restores)
     {
+        var decision = Salvage.Of(plan.History.Certificate, new(restores.Select(id => id.Nonce)));
         var current = plan.History.Epochs.Latest;
         _moves.CheckHosts(arguments, current.Terms, genesis.Moves, _moves.Read(arguments).Hosts);
         var file = DraftFile.NameOf(arguments, _out, current.Epoch.Next);
         var members = _keys.MembersAfter(arguments, current);
         var draft = plan.Carried.Draft(decision, members, _keys.Owners(arguments, genesis), _keys.Revocations(arguments));
         var moves = genesis.Moves.NotListedIn(draft.Configuration.Terms).Then(_moves.Read(arguments));
-        var next = VerifiedSalvage.Of(plan.History.Epochs, plan.History.Last, moves.ListIn(draft, current)).Next;
+        var salvage = VerifiedSalvage.Of(plan.History.Epochs, plan.History.Last, moves.ListIn(draft, current));
+        if (!_keys.KeepsOldKeys(arguments) && salvage.WhyRevives(restores.MaxBy(id => id.Revocations)) is { } revives)
+            throw new ProblemException($"no salvage was drafted, because {revives}");
+        var next = salvage.Next;
         members.RequireUnusedKeys([.. plan.History.Epochs.All], next);
         Terminal.Lines(members.Save(file, next));
         Terminal.Lines(moves.Replicas.Select(node => $"{node} will be {next.Configuration.FindNode(node)!.Address.Describe()}"));

@@ -15,8 +15,8 @@ internal sealed class Backup : ProvenHistory
     /// <summary>The version of a backup that has checksums of blocks.</summary>
     public const int ChecksumsVersion = 2;
 
-    /// <summary>The version of a backup that <see cref="LacksKeyChanges"/>.</summary>
-    public const int KeyChangesVersion = 3;
+    /// <summary>The version of a backup that has <see cref="LostRevocations"/>.</summary>
+    public const int RevocationsVersion = 3;
 
     private readonly BackupReader _reader;
 
@@ -32,8 +32,8 @@ internal sealed class Backup : ProvenHistory
 
     public long Length => _reader.Length;
 
-    /// <summary>Whether it was combined from copies that have later changes of keys, which a salvage must repeat.</summary>
-    public bool LacksKeyChanges => _reader.LacksKeyChanges;
+    /// <summary>How many later revocations the copies had from which it was combined. A salvage must repeat them.</summary>
+    public int LostRevocations => _reader.LostRevocations;
 
     /// <summary>Whether a block ends the latest epoch. Replicas may then have signed in an epoch that the backup does not know.</summary>
     public static bool IsClosing(Block block, EpochChain epochs) => block.Epoch == epochs.Latest.Epoch && EpochChange.In(block) is not null;
@@ -66,7 +66,7 @@ internal sealed class Backup : ProvenHistory
         file.Append(RecordKind.Checksums, [.. number, .. page.Encoded]);
     }
 
-    public static void Write(ProvenHistory history, Stream destination, WorkProgress progress, bool lacksKeyChanges = false)
+    public static void Write(ProvenHistory history, Stream destination, WorkProgress progress, int lostRevocations = 0)
     {
         var file = new RecordFile(destination, "the backup", FileType);
         Begin(file, history.Epochs, history.Checkpoint, history.Snapshot?.Manifest, history.Certificate);
@@ -75,10 +75,12 @@ internal sealed class Backup : ProvenHistory
             Copy(RecordKind.Block, block.Encoded.Span);
         foreach (var page in history.ReadChecksums())
             Append(file, page);
-        if (lacksKeyChanges)
+        if (lostRevocations > 0)
         {
-            file.RaiseVersion(KeyChangesVersion);
-            file.Append(RecordKind.LacksKeyChanges, []);
+            Span<byte> count = stackalloc byte[sizeof(int)];
+            new CanonicalWriter(count).Int32(lostRevocations);
+            file.RaiseVersion(RevocationsVersion);
+            file.Append(RecordKind.LostRevocations, count);
         }
 
         foreach (var record in history.ReadState())

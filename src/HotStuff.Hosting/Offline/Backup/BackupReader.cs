@@ -18,7 +18,7 @@ internal sealed class BackupReader : IChecksumSource
 
     public BackupReader(Stream stream, string name, Genesis genesis, WorkProgress progress)
     {
-        _file = new RecordFile(stream, name, Backup.FileType) { LatestVersion = Backup.KeyChangesVersion };
+        _file = new RecordFile(stream, name, Backup.FileType) { LatestVersion = Backup.RevocationsVersion };
         (_name, _proofs) = (name, new HistoryProofs(genesis));
         _file.CheckHeader(genesis.ChainId);
         _next = _file.Read(_file.Start);
@@ -43,9 +43,8 @@ internal sealed class BackupReader : IChecksumSource
 
         while (_next.Kind == RecordKind.Checksums)
             TakeChecksums();
-        LacksKeyChanges = _next.Kind == RecordKind.LacksKeyChanges;
-        if (LacksKeyChanges)
-            _next = _file.Read(_next.Next);
+        if (_next.Kind == RecordKind.LostRevocations)
+            (LostRevocations, _next) = (Math.Max(0, new CanonicalReader(_next.Content.Span).Int32()), _file.Read(_next.Next));
         if (_claim is null)
             return;
         var confirmed = CheckpointClaim.Confirmed.WithoutWitnesses(_claim)
@@ -62,8 +61,8 @@ internal sealed class BackupReader : IChecksumSource
     /// <summary>Newest first, as in the file.</summary>
     public List<BlockRun> Runs { get; } = [];
 
-    /// <inheritdoc cref="Backup.LacksKeyChanges"/>
-    public bool LacksKeyChanges { get; }
+    /// <inheritdoc cref="Backup.LostRevocations"/>
+    public int LostRevocations { get; }
 
     public long Length => _file.Length;
 

@@ -40,8 +40,8 @@ internal sealed class ChainCopy(string name) : IDisposable
     /// <summary>The last block of an archive; null for other copies.</summary>
     public Height? Archived { get; set; }
 
-    /// <inheritdoc cref="Backup.LacksKeyChanges"/>
-    public bool LacksKeyChanges { get; private set; }
+    /// <inheritdoc cref="Backup.LostRevocations"/>
+    public int LostRevocations { get; private set; }
 
     /// <summary>Whether the copy is so broken that readers must stop.</summary>
     public bool IsHopeless => _breaks > MaxBreaks || _handoverBytes > MaxHandoverBytes;
@@ -101,7 +101,7 @@ internal sealed class ChainCopy(string name) : IDisposable
         if (backup.Snapshot is { } snapshot)
             Try(() => Add(snapshot));
         Runs.AddRange(backup.Runs);
-        (Checksums, LacksKeyChanges) = (backup.Checksums, backup.LacksKeyChanges);
+        (Checksums, LostRevocations) = (backup.Checksums, backup.LostRevocations);
         Certificates.Add((backup.Last.Height, backup.Certificate));
     }
 

@@ -17,7 +17,7 @@ internal sealed class CarriedKeys(EpochConfiguration kept, EpochConfiguration lo
     /// <summary>The latest lost epoch that the member remembers. The copies may have another history, which is then repeated.</summary>
     public EpochConfiguration? Remembered { get; init; }
 
-    public bool IsEmpty => revoked.Count == 0 && !Retired.Any() && !Rotated.Any();
+    public int RevocationCount => Revocations.Distinct().Count();
 
     private IReadOnlyList<string> Authorities => kept.Limits.Authorities?.Keys ?? [];
 

@@ -64,6 +64,9 @@ internal sealed class RestorePlan
 
     public CarriedKeys Carried { get; }
 
+    /// <inheritdoc cref="RestoreId.Revocations"/>
+    public int LostRevocations => Copies.Select(copy => copy.LostRevocations).Append(Carried.RevocationCount).Max();
+
     /// <inheritdoc cref="OwnKnowledge.Losses"/>
     public IReadOnlyList<string> Losses { get; }
 

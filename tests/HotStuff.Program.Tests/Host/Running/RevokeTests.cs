@@ -38,14 +38,18 @@ public sealed class RevokeTests
             (await cluster.RunAsync("restore", data, "--to-height", "1", "--save", saved)).Succeeded();
             (await cluster.RunAsync("restore", saved, "--save", again, "--data", cluster.File("restored"), "--lost-chain")).Succeeded();
 
-            foreach (var combined in (string[])[saved, again])
-                Assert.Contains("name those copies instead", (await DraftAsync("none", combined)).FailedWith(1), StringComparison.Ordinal);
-            (await DraftAsync("repeats", data)).Succeeded();
+            foreach (var combined in (string[])[saved, again, cluster.File("restored")])
+                Assert.Contains("repeats 0 of the 2 revocations", (await DraftAsync("none", combined)).FailedWith(1), StringComparison.Ordinal);
+            (await DraftAsync("repeats", data, "--backup", saved)).Succeeded();
             (await DraftAsync("undoes", data, "--keep-old-keys")).Succeeded();
             (await DraftAsync("only-copy", saved, "--keep-old-keys")).Succeeded();
 
             Assert.Contains(new Revocation($"{alpha}", $"{alpha}"), RevokedBy("repeats"));
             Assert.Empty(RevokedBy("undoes"));
+            string[] approve = ["epoch", "approve", "--key", cluster.File("replica-0.key"), "--restored", LostChain.IdOf(cluster.File("restored")), "--yes"];
+            Assert.Contains("would be valid again", (await cluster.RunAsync([.. approve, cluster.File("undoes")])).FailedWith(1), StringComparison.Ordinal);
+            (await cluster.RunAsync([.. approve, cluster.File("undoes"), "--keep-old-keys"])).Succeeded();
+            (await cluster.RunAsync([.. approve, cluster.File("repeats")])).Succeeded();
         }
 
         Task<ProcessResult> DraftAsync(string name, string copy, params string[] options) => cluster.RunAsync(
