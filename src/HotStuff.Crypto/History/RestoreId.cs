@@ -19,7 +19,7 @@ internal readonly record struct RestoreId(Height Height, UInt128 Block, long Non
         new(last.Height, DigestOf(kept, last.Id, last.Height, last.Time), nonce);
 
     public static RestoreId? TryParse(string text) =>
-        text.Split('-') is [var height, { Length: 32 } block, { Length: 16 } nonce, .. { Length: <= 1 } rest]
+        text.Split('-') is [var height, { Length: 32 } block, .. { Length: <= 1 } rest, { Length: 16 } nonce]
         && int.TryParse(rest.FirstOrDefault("0"), NumberStyles.None, CultureInfo.InvariantCulture, out var revocations)
         && long.TryParse(height, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
         && UInt128.TryParse(block, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var digest)
@@ -32,7 +32,7 @@ internal readonly record struct RestoreId(Height Height, UInt128 Block, long Non
         Height == height && Block == DigestOf(kept, block, height, time);
 
     public override string ToString() =>
-        string.Create(CultureInfo.InvariantCulture, $"{Height.Number}-{Block:x32}-{Nonce:x16}{(Revocations > 0 ? $"-{Revocations}" : "")}");
+        string.Create(CultureInfo.InvariantCulture, $"{Height.Number}-{Block:x32}{(Revocations > 0 ? $"-{Revocations}" : "")}-{Nonce:x16}");
 
     // The block's id covers the rest too, but an approver does not have the block.
     private static UInt128 DigestOf(EpochChain kept, BlockId block, Height height, DateTimeOffset? time)

@@ -190,6 +190,15 @@ public sealed class SalvageTests
     public void An_id_reads_back_from_its_text(long nonce) => Assert.Equal(Chain.Id(nonce), RestoreId.TryParse($"{Chain.Id(nonce)}"));
 
     [Fact]
+    public void An_id_with_revocations_reads_back_and_cannot_lose_them_by_truncation()
+    {
+        var id = Chain.Id(nonce: 1) with { Revocations = 12 };
+
+        Assert.Equal(id, RestoreId.TryParse($"{id}"));
+        Assert.All(Enumerable.Range(0, $"{id}".Length), length => Assert.Null(RestoreId.TryParse($"{id}"[..length])));
+    }
+
+    [Fact]
     public void A_malformed_or_truncated_id_is_rejected()
     {
         var id = $"{Chain.Id(nonce: 1)}";
