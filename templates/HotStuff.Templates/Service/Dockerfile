@@ -36,7 +36,7 @@ FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS self-contained-false
 
 FROM self-contained-$SELF_CONTAINED
 COPY --from=build /app /app
-RUN mkdir /data /keys && chown app:app /data /keys
+RUN mkdir /data /keys /private && chown app:app /data /keys /private
 USER app
 WORKDIR /app
 # Port 5000 is the web API. Port 8080 is the replica's: its metrics and live page need the token in HOTSTUFF__HTTP__TOKEN_FILE.

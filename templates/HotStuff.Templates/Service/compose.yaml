@@ -41,6 +41,8 @@ x-replica: &replica
     HotStuffClient__ClientKeyFile: /keys/client.key
     HotStuffClient__GrantFile: /keys/client.grant
     HotStuffClient__ApiTokenFile: /keys/api.token
+    # Used once the program has private values. They must be outside the data directory.
+    HotStuffPrivateValues__Directory: /private
 
 services:
   # Founds the chain once, with each owner's keys in its own volume, and exits.
@@ -86,19 +88,19 @@ services:
   replica-0:
     <<: *replica
     ports: ["127.0.0.1:5100:5000", "127.0.0.1:5080:8080", "127.0.0.1:5110:9110"]
-    volumes: ["key-0:/keys", "data-0:/data"]
+    volumes: ["key-0:/keys", "data-0:/data", "private-0:/private"]
   replica-1:
     <<: *replica
     ports: ["127.0.0.1:5101:5000", "127.0.0.1:5081:8080", "127.0.0.1:5111:9110"]
-    volumes: ["key-1:/keys", "data-1:/data"]
+    volumes: ["key-1:/keys", "data-1:/data", "private-1:/private"]
   replica-2:
     <<: *replica
     ports: ["127.0.0.1:5102:5000", "127.0.0.1:5082:8080", "127.0.0.1:5112:9110"]
-    volumes: ["key-2:/keys", "data-2:/data"]
+    volumes: ["key-2:/keys", "data-2:/data", "private-2:/private"]
   replica-3:
     <<: *replica
     ports: ["127.0.0.1:5103:5000", "127.0.0.1:5083:8080", "127.0.0.1:5113:9110"]
-    volumes: ["key-3:/keys", "data-3:/data"]
+    volumes: ["key-3:/keys", "data-3:/data", "private-3:/private"]
 
 volumes:
   keys:
@@ -110,3 +112,7 @@ volumes:
   data-1:
   data-2:
   data-3:
+  private-0:
+  private-1:
+  private-2:
+  private-3:
