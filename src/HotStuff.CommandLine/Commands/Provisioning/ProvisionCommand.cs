@@ -96,7 +96,7 @@ internal sealed class ProvisionCommand : HostCommand
         if (own is null)
             ReportCluster(directory, deployment.Genesis, authority);
         else
-            ReportReplica(directory, own);
+            ReportReplica(directory, own, arguments.IsGiven(_program));
         deployment.Report(directory, hasGrants: authority is not null);
 
         return ExitCode.Ok;
@@ -221,14 +221,15 @@ internal sealed class ProvisionCommand : HostCommand
             + "hotstuff member founds a chain with only the owners' own keys");
     }
 
-    private static void ReportReplica(string directory, OwnReplica own)
+    private static void ReportReplica(string directory, OwnReplica own, bool hasProgram)
     {
         var (replica, address) = (own.Validator.Replica, own.Validator.Address);
         Console.Out.WriteLine($"{directory}: private; {replica} of the chain {own.Genesis.Chain}, on {address.Host}");
         Console.Out.WriteLine(own.Epoch is { } next ? $"digest: {next.Digest}" : $"fingerprint: {own.Founding.Fingerprint}");
         if (!own.Genesis.Moves.IsEmpty)
             Console.Out.WriteLine($"new addresses, which that does not cover: {string.Join(", ", own.Genesis.Moves.Entries)}");
-        Console.Out.WriteLine($"open to the other members: the ports {address.Ports.Consensus} and {address.Ports.Client}");
+        Console.Out.WriteLine($"open to the other members: the ports {address.Ports.Consensus} and {address.Ports.Client}"
+            + (hasProgram ? $", and {address.Ports.PrivateValues} if the program has private values" : ""));
         if (own.Keys.IsInHsm)
             Console.Out.WriteLine("the signer waits until it has the token's library and PIN: docs/deploy/hsm.md, \"Run the signer\"");
         if (own is { AuthorityFile: null, Genesis.Limits.Authorities: not null })
