@@ -46,8 +46,10 @@ public sealed class PrivateValueTable : IMachinePart
 
     void IMachinePart.Admit(object command)
     {
-        foreach (var value in ContainedValues.Of(command))
+        foreach (var (found, isInDocument) in ContainedValues.Of(command))
         {
+            if ((isInDocument ? Identify(found) : found) is not { } value)
+                continue;
             if (value.Sender != Attached.State.Caller?.Owner)
                 throw Refusals.InRules(PrivateValueProblem.ValueForbidden, $"only its sender can put the value {value.Id} into a command");
             if (Find(value) is not { IsErased: false } row)
@@ -60,6 +62,14 @@ public sealed class PrivateValueTable : IMachinePart
     {
         var (values, bytes) = _shareIn(version);
         return FormattableString.Invariant($"private values: {values} values and {bytes} bytes for each sender and reader");
+    }
+
+    /// <summary>The value that a part of a document names; null if it names none that exists.</summary>
+    private PrivateValue? Identify(PrivateValue named)
+    {
+        Attached.State.Budget.Spend();
+        return Attached.Ledger.Find(named.Sender, named.Id) is { IsErased: false } row && row.ToValue() is var value
+            && value.Commitment == named.Commitment ? value : null;
     }
 
     private ValueRow? Find(PrivateValue value)

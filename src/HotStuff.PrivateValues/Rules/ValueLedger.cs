@@ -93,9 +93,19 @@ internal sealed class ValueLedger(TypedStateMachine machine)
     {
         Move(row, holder, state);
         if (row.IsErased && Array.TrueForAll(row.Holders, one => one.State == HolderState.Done))
-            Remove(row);
-        else
-            Save(row);
+        {
+            if (row.Request.Length == 0)
+            {
+                Remove(row);
+                return;
+            }
+
+            // Without its row, a retry of the request would share the erased bytes again.
+            row.Due = Math.Min(row.Due, Now + UnusedMilliseconds);
+            WakeBy(row.Sender, Ids.PackOf(row.Id), row.Due);
+        }
+
+        Save(row);
     }
 
     public void Erase(ValueRow row)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
 using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;
@@ -113,6 +114,34 @@ public sealed class PrivateValueTests : IAsyncLifetime
             _clock.Advance(time);
             return await Task.WhenAll(new[] { kept, timed, refused }.Select(async value => (await _beta.GetStatusAsync(value)).IsErased));
         }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_value_in_a_json_document_is_kept_and_only_its_sender_can_put_it_there(bool hasWebNames)
+    {
+        var price = await ShareAsync("a");
+        Publish Of(PrivateValue value) =>
+            new(JsonSerializer.SerializeToElement(new { lines = new[] { new { value } } }, hasWebNames ? JsonSerializerOptions.Web : null));
+
+        await RefusedAsync(PrivateValueProblem.ValueForbidden, As("beta").SendAsync(Of(price)));
+        await As("beta").SendAsync(Of(price with { Commitment = "of another system" }));
+        await As("alpha").SendAsync(Of(price));
+        _clock.Advance(TimeSpan.FromDays(2));
+
+        Assert.False((await _beta.GetStatusAsync(price)).IsErased);
+    }
+
+    [Fact]
+    public async Task A_retry_does_not_share_an_erased_value_again()
+    {
+        await _alpha.EraseAsync(await ShareAsync("a", null, "order-1"));
+        await _values.DeliverAsync();
+
+        await RefusedAsync(PrivateValueProblem.ValueErased, ShareAsync("a", null, "order-1"));
+        _clock.Advance(TimeSpan.FromDays(1));
+        await ShareAsync("a", null, "order-1");
     }
 
     [Fact]
@@ -276,6 +305,8 @@ public sealed class PrivateValueTests : IAsyncLifetime
 
     public sealed record OfferMany(ImmutableSortedDictionary<string, PrivateValue[]> Prices) : ICommand<int>;
 
+    public sealed record Publish(JsonElement? Document) : ICommand;
+
     public sealed record Withdraw(string Item) : ICommand;
 
     public sealed record GetStatus(string Item) : IQuery<PrivateValueStatus>;
@@ -292,6 +323,8 @@ public sealed class PrivateValueTests : IAsyncLifetime
             Refuse(offer.Item.Length == 0, RefusalKind.Refused);
             _offers[offer.Item] = offer.Price;
         }
+
+        public static void Apply(Publish publish) => _ = publish;
 
         public void Apply(Withdraw withdraw) => _prices.Erase(_offers[withdraw.Item]);
 
