@@ -39,7 +39,8 @@ if [ $# = 0 ]; then
   for entry in "${mounts[@]}"; do
     read -r name path subpath <<< "$entry"
     volume=$pod/volumes/$name
-    [ -d "$volume/$subpath" ] || mkdir -m "$(stat -Lc %a "$volume")" "$volume/$subpath"
+    # Two containers may share a subpath, and start together.
+    [ -d "$volume/$subpath" ] || mkdir -m "$(stat -Lc %a "$volume")" "$volume/$subpath" 2> /dev/null || [ -d "$volume/$subpath" ]
     attach "$volume/$subpath" "$path" "$([ -L "$volume/..data" ] && echo ro || echo rw)"
   done
   [ "$is_read_only" != true ] || mount -o remount,ro "$PWD/root"
