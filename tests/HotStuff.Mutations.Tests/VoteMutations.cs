@@ -60,7 +60,7 @@ public sealed class VoteMutations(ITestOutputHelper output) : MutationTests(outp
             "src/HotStuff.Consensus/Tree/BlockTree.cs",
             "&& !(block.Time < parent.Time)",
             "",
-            ["worlds chained"],
+            ["worlds of wrong clocks chained"],
             ["TimeGoesOn"]),
         new(
             "a vote is sent before its record is written",

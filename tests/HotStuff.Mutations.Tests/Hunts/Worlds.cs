@@ -33,6 +33,9 @@ internal static class Worlds
                 fault => fault is Fault.Settings { Driver.SpreadAbove: 1024 * 1024 }),
             ["worlds of wrong clocks"] =
                 FastWith(fault => fault is Fault.Byzantine { Behaviour: WrongClock.Name }, fault => fault is Fault.ShortViews),
+            ["worlds of wrong clocks chained"] = With(
+                new WorldSpec { Protocol = "chained", Faults = OfVoting }, fault => fault is Fault.Byzantine { Behaviour: WrongClock.Name })
+                .Take(SelectedSeeds),
             ["worlds of full mailboxes"] = FastWith(fault => fault is Fault.Reconfigure, fault => fault is Fault.Stall),
             ["worlds of partitions fast"] = FastWith(fault => fault is Fault.Partition, fault => fault is Fault.Byzantine),
             // The model has no steps for a restored disk.
