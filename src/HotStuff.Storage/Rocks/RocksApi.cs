@@ -43,13 +43,13 @@ internal static unsafe partial class RocksApi
     // With a whole file name and this search path, .NET looks only among the program's own files.
     private static nint Load()
     {
-        var (assembly, own) = (Assembly.GetExecutingAssembly(), DllImportSearchPath.AssemblyDirectory);
-        var file = OperatingSystem.IsWindows() ? "rocksdb.dll" : OperatingSystem.IsMacOS() ? "librocksdb.dylib" : "librocksdb.so";
-        // The package has the build for musl beside the one for glibc. If neither loads, the last attempt says why.
-        return NativeLibrary.TryLoad(file, assembly, own, out var library)
-            || NativeLibrary.TryLoad("librocksdb-musl.so", assembly, own, out library)
-            ? library
-            : NativeLibrary.Load(file, assembly, own);
+        // The package has the build for musl beside the one for glibc, which may load on musl too, and then crashes. Alpine's own builds
+        // of .NET have its name in their identifier.
+        var isMusl = RuntimeInformation.RuntimeIdentifier.Split('-', '.') is ["linux", "musl", ..] or ["alpine", ..];
+        var file = OperatingSystem.IsWindows() ? "rocksdb.dll"
+            : OperatingSystem.IsMacOS() ? "librocksdb.dylib"
+            : isMusl ? "librocksdb-musl.so" : "librocksdb.so";
+        return NativeLibrary.Load(file, Assembly.GetExecutingAssembly(), DllImportSearchPath.AssemblyDirectory);
     }
 
     [LibraryImport(Library)]
