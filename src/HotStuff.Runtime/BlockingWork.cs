@@ -14,6 +14,12 @@ namespace HotStuff;
 /// <param name="poolThreads">The number of threads that the pool provides without delay.</param>
 internal sealed class BlockingWork(Func<int> poolThreads)
 {
+    [ThreadStatic]
+    private static IThreadPoolWorkItem? _running;
+
+    [ThreadStatic]
+    private static bool _runsAgain;
+
     private readonly ConcurrentStack<ThreadWorker> _idle = new();
     private int _onPool;
 
@@ -26,6 +32,13 @@ internal sealed class BlockingWork(Func<int> poolThreads)
 
     public void Queue(IThreadPoolWorkItem work)
     {
+        // A mailbox with more messages queues itself before its run returns. It would count twice, and change threads for each message.
+        if (work == _running && !_runsAgain)
+        {
+            _runsAgain = true;
+            return;
+        }
+
         if (Interlocked.Increment(ref _onPool) < poolThreads())
         {
             ThreadPool.UnsafeQueueUserWorkItem(static job => job.Owner.RunOnPool(job.Work), (Owner: this, Work: work), preferLocal: false);
@@ -36,9 +49,21 @@ internal sealed class BlockingWork(Func<int> poolThreads)
         QueueOnExtraThread(work);
     }
 
+    private static void Run(IThreadPoolWorkItem work)
+    {
+        _running = work;
+        do
+        {
+            _runsAgain = false;
+            work.Execute();
+        }
+        while (_runsAgain);
+        _running = null;
+    }
+
     private void RunOnPool(IThreadPoolWorkItem work)
     {
-        work.Execute();
+        Run(work);
         Interlocked.Decrement(ref _onPool);
     }
 
@@ -49,7 +74,7 @@ internal sealed class BlockingWork(Func<int> poolThreads)
         using var suppressed = ExecutionContext.SuppressFlow();
         worker.Run(() =>
         {
-            work.Execute();
+            Run(work);
             _idle.Push(worker);
         });
     }

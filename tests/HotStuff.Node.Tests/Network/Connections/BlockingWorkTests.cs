@@ -32,11 +32,39 @@ public sealed class BlockingWorkTests
         await Eventually.Holds(() => RunsOnPoolAsync(work, release.Task));
     }
 
+    [Fact]
+    public async Task A_job_that_queues_itself_keeps_its_thread()
+    {
+        var job = new Repeating(new BlockingWork(() => 2));
+
+        job.Start();
+
+        Assert.Single(await job.Threads.Task.WaitAsync(Bound));
+    }
+
     private static Task<bool> RunsOnPoolAsync(BlockingWork work, Task release)
     {
         var started = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
         work.Queue(new Job(started, release));
         return started.Task.WaitAsync(Bound);
+    }
+
+    private sealed class Repeating(BlockingWork work) : IThreadPoolWorkItem
+    {
+        private readonly List<int> _threads = [];
+
+        public TaskCompletionSource<int[]> Threads { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public void Start() => work.Queue(this);
+
+        public void Execute()
+        {
+            _threads.Add(Environment.CurrentManagedThreadId);
+            if (_threads.Count < 10)
+                Start();
+            else
+                Threads.SetResult([.. _threads.Distinct()]);
+        }
     }
 
     private sealed class Job(TaskCompletionSource<bool> started, Task release) : IThreadPoolWorkItem
