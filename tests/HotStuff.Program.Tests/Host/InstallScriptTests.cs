@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using HotStuff.Crypto;
 
 namespace HotStuff.Host.Tests;
 
@@ -7,6 +8,7 @@ public sealed class InstallScriptTests : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
     private string _isActive = "true";
+    private string _isInFstab = "true";
     private string? _target;
 
     private string Home => _directory.File("out/a");
@@ -66,6 +68,37 @@ public sealed class InstallScriptTests : IDisposable
         Assert.Equal([$"{_target}/node/replica-0.key.first-start"], Directory.GetFiles(_directory.Path, "*.first-start", SearchOption.AllDirectories));
     }
 
+    [PlatformFact(Needs.Unix)]
+    public async Task A_replacement_on_the_same_machine_takes_the_private_values_once_its_predecessor_has_stopped()
+    {
+        (await InProcess.RunAsync("keygen", "--replicas", "1", "--hosts", "a", "--open", "--out", _directory.Path)).Succeeded();
+        var current = EpochConfiguration.Of(Genesis.Load(_directory.File("genesis.json")));
+        var drafted = new ValidatorChanges { Replaced = "0", Hosts = "a" }.Make(current).Keys!;
+        ReplicaKeyFile.Save(_directory.File("replica-1.key"), drafted.Keys[0]);
+        NextEpoch.Draft(current, drafted.Validators).Save(_directory.File("epoch-1.json"));
+        (_target, _isInFstab) = (_directory.File("machine"), "false");
+        await ProvisionAsync("--key", _directory.File("replica-0.key"));
+        await InstallAsync(restore: "true");
+        await File.WriteAllTextAsync($"{Directory.CreateDirectory($"{_target}/node/data-private").FullName}/value", "");
+        await File.WriteAllTextAsync(_directory.File("r0-private/value"), "");
+        Directory.Delete(_directory.File("out"), recursive: true);
+        await ProvisionAsync("--key", _directory.File("replica-1.key"), "--epoch", _directory.File("epoch-1.json"));
+
+        Assert.StartsWith("install: r0 still runs here", await InstallAsync(restore: "true"), StringComparison.Ordinal);
+        _isActive = "[ -n \"${seconds:-}\" ]";
+        Assert.Contains("systemctl enable --now", await InstallAsync(restore: "true"), StringComparison.Ordinal);
+
+        Assert.All(["machine/node/data-private/value", "r1-private/value", "machine/node/replica-1.key", "machine-r0/node/replica-0.key"], file =>
+            Assert.True(File.Exists(_directory.File(file)), file));
+        Assert.Contains("has a replica already", await InstallAsync(restore: "true"), StringComparison.Ordinal);
+
+        async Task ProvisionAsync(params string[] own) => (await InProcess.RunAsync(
+        [
+            "provision", "--genesis", _directory.File("genesis.json"), .. own, "--program", "/bin/sh", "--backups", _directory.Path,
+            "--out", _directory.File("out"),
+        ])).Succeeded();
+    }
+
     private async Task<string> InstallAsync(string restore, params string[] arguments)
     {
         var script = (await File.ReadAllTextAsync($"{Home}/install"))
@@ -74,7 +107,7 @@ public sealed class InstallScriptTests : IDisposable
             .Replace("/etc/systemd/system", _directory.Path, StringComparison.Ordinal);
         var system = $$"""
             exec 2>&1
-            useradd() { :; }; chown() { :; }; findmnt() { :; }; mountpoint() { false; }
+            useradd() { :; }; chown() { :; }; findmnt() { {{_isInFstab}}; }; mountpoint() { false; }
             sleep() { seconds=$((${seconds:-0} + $1)); }; journalctl() { echo journalctl "$@"; }
             systemctl() { if [ "$1" = is-active ]; then {{_isActive}}; else echo systemctl "$@"; fi; }
             runuser() { echo "$@"; {{restore}}; }

@@ -206,6 +206,25 @@ public sealed class ProvisionTests : IDisposable
         Assert.Contains("chown -R hotstuff: /srv/backups/r3-private", await File.ReadAllLinesAsync(Path.Combine(folder, "install")));
     }
 
+    [PlatformFact(Needs.Ecdsa)]
+    public async Task A_pod_keeps_a_copy_of_its_private_values_on_a_volume_of_its_own()
+    {
+        (await InProcess.RunAsync(
+            "provision", "--hosts", "h-0", "--kubernetes", "--out", Out, "--backups", "/backups", "--program", "/app/Shop", "--machine", "shop",
+            "--state-machine-version", "1")).Succeeded();
+
+        var settings = System.Text.Json.Nodes.JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(Out, "h-0", "node", "appsettings.json")))!;
+        Assert.Equal("/backups/r0-private", (string?)settings["HotStuffPrivateValues"]!["BackupDirectory"]);
+        var manifest = await File.ReadAllTextAsync(Path.Combine(Out, "kubernetes.yaml"));
+        Assert.All(
+            [
+                "\n        - name: private-backup\n          mountPath: /backups/r0-private\n",
+                "\n      - name: private-backup\n        persistentVolumeClaim:\n          claimName: private-backup-h-0\n",
+                "kind: PersistentVolumeClaim\nmetadata:\n  name: private-backup-h-0\n",
+            ],
+            part => Assert.Contains(part, manifest, StringComparison.Ordinal));
+    }
+
     [PlatformFact(Needs.Linux)]
     public async Task The_backup_job_keeps_its_new_copy_beside_ones_from_the_future_and_deletes_none_if_it_fails()
     {

@@ -51,8 +51,7 @@ internal sealed record Deployment(
                 keys.FirstStart.PutBeside(Path.Combine(node, "genesis.json"));
             if (machine.Program is not null)
             {
-                // In Kubernetes, only the backup job has that volume.
-                machine.WriteProgramSettings(node, hasGrant: authority is not null, hasBackupVolume: !IsKubernetes);
+                machine.WriteProgramSettings(node, hasGrant: authority is not null);
                 // The program cannot create it in a pod, whose folder is read-only.
                 TokenFile.Generate(Path.Combine(node, "api.token"));
             }

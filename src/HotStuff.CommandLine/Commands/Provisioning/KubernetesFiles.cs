@@ -68,6 +68,8 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
 
             if (machine.BackupVolume is not null)
                 objects.AddRange(jobs.BackupClaim(), jobs.BackupCronJob());
+            if (machine.PrivateValuesBackup is not null)
+                objects.Add(jobs.PrivateValuesClaim());
         }
 
         TextFiles.Create(Path.Combine(folder, Manifest), string.Join("---\n", objects));
@@ -261,12 +263,12 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
                         path: /readyz
                         port: {ports.Http}
                       timeoutSeconds: 5
-            {Confinement(ReplicaMachine.Node)}{ArchiveMount(machine)}{(machine.HasSigner ? SocketMount : "")}
+            {Confinement(ReplicaMachine.Node)}{ArchiveMount(machine)}{PrivateValuesMount(machine)}{(machine.HasSigner ? SocketMount : "")}
             {(machine.HasSigner ? Signer() : "")}      volumes:
                   - name: tmp
                     emptyDir:
                       medium: Memory
-            {string.Join('\n', machine.Roles.Select(role => Secret(name, role)))}
+            {string.Join('\n', machine.Roles.Select(role => Secret(name, role)))}{PrivateValuesVolume(machine)}
               volumeClaimTemplates:
             {Claim("data", $"{20 + machine.ResponseGibibytes}Gi")}{(machine.ArchiveVolume is null ? "" : Claim("archive", "100Gi"))}
             """;
@@ -275,6 +277,14 @@ internal sealed class KubernetesFiles(Genesis genesis, IReadOnlyList<ReplicaMach
     /// <summary>Continues the mounts of <see cref="Confinement"/>.</summary>
     public static string ArchiveMount(ReplicaMachine machine) =>
         machine.ArchiveVolume is { } volume ? $"\n        - name: archive\n          mountPath: {volume}" : "";
+
+    /// <inheritdoc cref="ArchiveMount"/>
+    private static string PrivateValuesMount(ReplicaMachine machine) =>
+        machine.PrivateValuesBackup is { } path ? $"\n        - name: private-backup\n          mountPath: {path}" : "";
+
+    private static string PrivateValuesVolume(ReplicaMachine machine) => machine.PrivateValuesBackup is null
+        ? ""
+        : $"\n      - name: private-backup\n        persistentVolumeClaim:\n          claimName: private-backup-{ServiceOf(machine)}";
 
     /// <inheritdoc cref="ArchiveMount"/>
     private static string SocketMount =>

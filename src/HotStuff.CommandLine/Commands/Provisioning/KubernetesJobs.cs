@@ -45,19 +45,10 @@ internal sealed class KubernetesJobs(ReplicaMachine machine, string name)
 
         """;
 
-    public string BackupClaim() =>
-        $"""
-        apiVersion: v1
-        kind: PersistentVolumeClaim
-        metadata:
-          name: backups-{name}
-        spec:
-          accessModes: [ReadWriteOnce]
-          resources:
-            requests:
-              storage: {100 + machine.BackupResponseGibibytes}Gi
+    public string BackupClaim() => Claim("backups", 100 + machine.BackupResponseGibibytes);
 
-        """;
+    /// <summary>The node's pod cannot mount the volume of the backups, which the job may need on another machine.</summary>
+    public string PrivateValuesClaim() => Claim("private-backup", gibibytes: 20);
 
     /// <summary>It has the StatefulSet's name, because the name of a CronJob has the same limit of 52 characters.</summary>
     public string BackupCronJob() =>
@@ -120,4 +111,18 @@ internal sealed class KubernetesJobs(ReplicaMachine machine, string name)
 
     private IEnumerable<string> BackupFiles =>
         new[] { BackupJob.Script, BackupJob.KeyFile, "genesis.json", machine.EpochFileName }.OfType<string>();
+
+    private string Claim(string purpose, long gibibytes) =>
+        $"""
+        apiVersion: v1
+        kind: PersistentVolumeClaim
+        metadata:
+          name: {purpose}-{name}
+        spec:
+          accessModes: [ReadWriteOnce]
+          resources:
+            requests:
+              storage: {gibibytes}Gi
+
+        """;
 }

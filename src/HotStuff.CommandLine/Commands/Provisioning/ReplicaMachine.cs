@@ -125,7 +125,7 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, bool 
     }
 
     /// <summary>Makes a .NET host that starts in the node's folder read the node's settings, over its published ones.</summary>
-    public void WriteProgramSettings(string node, bool hasGrant, bool hasBackupVolume)
+    public void WriteProgramSettings(string node, bool hasGrant)
     {
         var client = new JsonObject { ["Tls"] = "Required" };
         if (EpochFileName is { } epoch)
@@ -143,7 +143,7 @@ internal sealed class ReplicaMachine(Genesis genesis, Validator validator, bool 
             ["HotStuff"] = new JsonObject { ["ConfigFile"] = Settings },
             ["HotStuffClient"] = client,
         };
-        if (hasBackupVolume && PrivateValuesBackup is { } backup)
+        if (PrivateValuesBackup is { } backup)
             json["HotStuffPrivateValues"] = new JsonObject { ["BackupDirectory"] = backup };
         ConfigurationFile.Replace(Path.Combine(node, AppSettings.FileName), GenesisFile.ToBytes(json));
     }

@@ -129,6 +129,10 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
     private static string MakeSocketFolder =>
         $"\nmkdir -p {Socket}\nchown {UnitOf(ReplicaMachine.Signer)}:{NodeUser} {Socket}\nchmod 2750 {Socket}";
 
+    private string MovePrivateValuesBackup => machine.PrivateValuesBackup is { } path && $"{machine.BackupVolume}/r$old-private" is var old
+        ? $"\n    if [ -d {old} ] && ! [ -e {path} ]; then mv {old} {path}; fi"
+        : "";
+
     private string FirstStartFile => $"{ReplicaMachine.Node}/{FirstStart.FileNameOf(machine.Validator.Replica)}";
 
     private IEnumerable<string> Timers => machine.BackupVolume is null ? [] : [$"{BackupUnit}.timer"];
@@ -159,9 +163,11 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         done
         {string.Concat(Volumes.Select(RequireMounted))}caller=$PWD
         cd "$(dirname "$0")"
-        if ! [ . -ef {Home} ]; then
+        if ! [ . -ef {Home} ]; then{(machine.Epoch is null ? "" : ReplacePredecessor())}
           # Copying again would bring back keys and certificates that have been replaced.
-          if [ -e {Home}/node ]; then echo "install: {Home} has a replica already: run {Home}/install $*" >&2; exit 1; fi
+          if [ -e {Home}/node/genesis.json ]; then
+            echo "install: {Home} has a replica already: run {Home}/install $*" >&2; exit 1
+          fi
           mkdir -p {Home}
           cp -R ./* {Home}
           # This folder may be installed again after a loss, and must not begin a second history then.
@@ -178,6 +184,23 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         {RequireRunning()}
         exit $status
 
+        """;
+
+    /// <summary>A replacement on the same machine sets the files of the stopped replica aside, and takes its private values.</summary>
+    private string ReplacePredecessor() =>
+        $"""
+
+          old=$(sed -n '1s/^# The settings of r\([0-9]*\) .*/\1/p' {Home}/node/{ReplicaMachine.Settings} 2> /dev/null || true)
+          if [ -n "$old" ] && [ "$old" -lt {machine.Validator.Replica.Index} ] && ! [ -e {Home}-r$old ]; then
+            for unit in {UnitOf(ReplicaMachine.Node)} {UnitOf(ReplicaMachine.Signer)}; do
+              systemctl is-active --quiet $unit || continue
+              echo "install: r$old still runs here: to replace it, first run: systemctl disable --now $unit" >&2; exit 1
+            done
+            mv {Home} {Home}-r$old
+            mkdir -m 700 -p {Home}/node
+            if [ -d {Home}-r$old/node/data-private ]; then mv {Home}-r$old/node/data-private {Home}/node; fi{MovePrivateValuesBackup}
+            echo "The keys and the data of r$old are now in {Home}-r$old."
+          fi
         """;
 
     private string RequireRunning() =>
