@@ -38,6 +38,9 @@ public sealed class ClientCapabilities
     /// <summary>The hosts at which the validators of a member, given by its id, were last found.</summary>
     internal Func<string, IReadOnlyList<string>> HostsOf { get; init; } = _ => [];
 
+    /// <summary>Finds a validator or an observer in the last known epoch that lists it; null if none does.</summary>
+    internal Func<ReplicaId, NodePlace?> FindNode { get; init; } = _ => null;
+
     internal SignedSessions Sessions => SignedSessions.Of(Limits());
 
     /// <summary>The highest limit of any epoch. No command larger than this has been executed, from any client.</summary>
@@ -85,6 +88,9 @@ public sealed class ClientCapabilities
         }
     }
 }
+
+/// <summary>A node's host, the id of its member if it has one, and whether a later epoch has removed the node.</summary>
+internal sealed record NodePlace(string Host, string? Member, bool HasLeft);
 
 /// <summary>What an observer's client has in place of an empty command, after which other clients see the current state.</summary>
 /// <param name="ValidatorsHeight">Asks the validators for a recent height. It fails while they are down.</param>

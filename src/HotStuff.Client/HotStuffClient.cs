@@ -51,6 +51,7 @@ public sealed class HotStuffClient : IHotStuffClient
             .. _connection.Links.Latest.All.Where(link => _connection.Epochs.Latest.Limits.Owners.Of(link.Replica)?.Id == member)
                 .Select(link => link.Target.Address.Host),
         ],
+        FindNode = FindNode,
         MaxCommandBytesEver = () => _connection.Epochs.All.Max(epoch => epoch.Limits.MaxCommandBytes),
         Member = _ => Task.FromResult(_credentials is null
             ? null
@@ -429,4 +430,13 @@ public sealed class HotStuffClient : IHotStuffClient
 
     /// <summary>Ends the session. Commands in flight fail with <see cref="ClientFailure.Closed"/>.</summary>
     public ValueTask DisposeAsync() => _connection.DisposeAsync();
+
+    private NodePlace? FindNode(ReplicaId replica)
+    {
+        var epochs = _connection.Epochs;
+        if (epochs.All.LastOrDefault(epoch => epoch.FindNode(replica) is not null) is not { } last)
+            return null;
+        var node = _connection.Links.Latest.All.FirstOrDefault(link => link.Replica == replica)?.Target ?? last.FindNode(replica)!;
+        return new NodePlace(node.Address.Host, last.Limits.Owners.Of(replica)?.Id, HasLeft: last.Epoch != epochs.Latest.Epoch);
+    }
 }

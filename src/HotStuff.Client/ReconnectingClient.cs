@@ -45,6 +45,7 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
         Epoch = () => _client?.Capabilities.Epoch() ?? default,
         History = () => _client?.Capabilities.History() ?? 0,
         HostsOf = member => _client?.Capabilities.HostsOf(member) ?? [],
+        FindNode = replica => _client?.Capabilities.FindNode(replica),
         MaxCommandBytesEver = () => _client?.Capabilities.MaxCommandBytesEver() ?? int.MaxValue,
         Member = cancellation => options.Credentials is null
             ? Task.FromResult<ClientMember?>(null)

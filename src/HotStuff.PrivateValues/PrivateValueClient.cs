@@ -48,7 +48,7 @@ public sealed class PrivateValueClient
         await CallerContext.LeaveAsync();
         ArgumentNullException.ThrowIfNull(value);
         var terms = TermsOf(readers, eraseAt, request);
-        var (_, _, sharer) = await _started.Value.WaitAsync(cancellationToken);
+        var (_, _, sharer) = await ActiveAsync(cancellationToken);
         return await sharer.ShareAsync(value, terms, cancellationToken);
     }
 
@@ -70,7 +70,7 @@ public sealed class PrivateValueClient
         var padded = new byte[(json.Length + JsonPadding - 1) / JsonPadding * JsonPadding];
         json.CopyTo(padded, 0);
         padded.AsSpan(json.Length).Fill((byte)' ');
-        var (_, _, sharer) = await _started.Value.WaitAsync(cancellationToken);
+        var (_, _, sharer) = await ActiveAsync(cancellationToken);
         return await sharer.ShareAsync(padded, terms, cancellationToken);
     }
 
@@ -81,7 +81,7 @@ public sealed class PrivateValueClient
     public async Task<PrivateValueStream> OpenAsync(PrivateValue value, CancellationToken cancellationToken = default)
     {
         await CallerContext.LeaveAsync();
-        var (_, opener, _) = await _started.Value.WaitAsync(cancellationToken);
+        var (_, opener, _) = await ActiveAsync(cancellationToken);
         return await opener.OpenAsync(value, cancellationToken);
     }
 
@@ -108,7 +108,7 @@ public sealed class PrivateValueClient
     public async Task<PrivateValueStatus> GetStatusAsync(PrivateValue value, CancellationToken cancellationToken = default)
     {
         await CallerContext.LeaveAsync();
-        var (_, opener, _) = await _started.Value.WaitAsync(cancellationToken);
+        var (_, opener, _) = await ActiveAsync(cancellationToken);
         return ValueRow.StatusOf(await opener.FindAsync(value, cancellationToken));
     }
 
@@ -119,7 +119,7 @@ public sealed class PrivateValueClient
     public async Task EraseAsync(PrivateValue value, CancellationToken cancellationToken = default)
     {
         await CallerContext.LeaveAsync();
-        var (holder, opener, _) = await _started.Value.WaitAsync(cancellationToken);
+        var (holder, opener, _) = await ActiveAsync(cancellationToken);
         if (await opener.FindAsync(value, cancellationToken) is not { } row)
             return;
         var holding = await holder.HoldingOfAsync(value.Sender, cancellationToken);
@@ -153,5 +153,12 @@ public sealed class PrivateValueClient
             throw Refusals.Of(PrivateValueProblem.ValueInvalid, $"the readers must be up to {ValueRules.MaxReaders} names or ids");
         var digest = string.IsNullOrEmpty(request) ? null : Calls.IdOf(request, new UsePrivateValues())[..ValueRules.RequestBytes];
         return new ShareTerms(names, eraseAt?.ToUnixTimeMilliseconds() ?? ValueRow.Never, digest);
+    }
+
+    private async ValueTask<(Holder Holder, Opener Opener, Sharer Sharer)> ActiveAsync(CancellationToken cancellation)
+    {
+        var started = await _started.Value.WaitAsync(cancellation);
+        await started.Holder.RequireActiveAsync(cancellation);
+        return started;
     }
 }

@@ -44,9 +44,11 @@ public sealed class PrivateValueTable : IMachinePart
         return new ValueRules(machine.State, Attached.Ledger, _shareIn);
     }
 
-    void IMachinePart.Admit(object command)
+    void IMachinePart.Admit(object command, ReadOnlySpan<byte> json)
     {
-        foreach (var (found, isInDocument) in ContainedValues.Of(command))
+        var contained = ContainedValues.Of(command);
+        var kept = contained.Count == 0 ? null : new HashSet<Guid>();
+        foreach (var (found, isInDocument) in contained)
         {
             if ((isInDocument ? Identify(found) : found) is not { } value)
                 continue;
@@ -55,6 +57,17 @@ public sealed class PrivateValueTable : IMachinePart
             if (Find(value) is not { IsErased: false } row)
                 throw Refusals.InRules(PrivateValueProblem.ValueErased, Refusals.Gone(value.Id));
             Attached.Ledger.Keep(row);
+            kept!.Add(row.Id);
+        }
+
+        // The rules cannot rely on a value in a text, but it is in use.
+        foreach (var id in MentionedIds.In(json))
+        {
+            if (kept?.Contains(id) is true || Attached.State.Caller is not { } caller)
+                continue;
+            Attached.State.Budget.Spend();
+            if (Attached.Ledger.Find(caller.Owner, id) is { IsErased: false } row)
+                Attached.Ledger.Keep(row);
         }
     }
 

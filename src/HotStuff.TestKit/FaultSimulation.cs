@@ -9,7 +9,8 @@ namespace HotStuff.TestKit;
 /// </summary>
 /// <remarks>
 /// Await only the client. Real timers, <c>Task.Run</c> and <c>ConfigureAwait(false)</c> leave the simulation. Let a
-/// <c>HotStuffClientException</c> pass: it is expected during faults, and the simulation checks that such failures end.
+/// <c>HotStuffClientException</c> pass: it is expected during faults, and the simulation checks that such failures end. For private
+/// values, use <see cref="SimulatedValues"/>.
 /// </remarks>
 public interface IWorkload
 {

@@ -82,6 +82,9 @@ public sealed record NodeStatus
     /// <summary>The validators that the replica finds slow as leaders. It may name itself.</summary>
     internal ImmutableArray<ReplicaId> SlowValidators { get; init; } = [];
 
+    /// <summary>The replicas whose hosts hold their members' private values, as far as this replica's host knows.</summary>
+    internal ImmutableArray<ReplicaId> ValueHolders { get; init; } = [];
+
     /// <summary>What the replica's clock showed when it answered.</summary>
     internal DateTimeOffset? Clock { get; init; }
 
@@ -126,6 +129,8 @@ public sealed record NodeStatus
 
     /// <summary>Up to <see cref="MaxEvidence"/> pieces, encoded by <see cref="EvidenceCodec"/>; empty unless requested.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Evidence { get; init; } = [];
+
+    internal const int MaxValueHolders = 2048;
 
     /// <summary>Maximum pieces of evidence per answer.</summary>
     public const int MaxEvidence = 200;

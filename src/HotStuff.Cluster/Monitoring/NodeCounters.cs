@@ -25,6 +25,9 @@ internal sealed class NodeCounters
     /// <summary>Null without a data directory.</summary>
     internal StateMachine.ReadBans? Bans { get; set; }
 
+    /// <inheritdoc cref="Client.NodeStatus.ValueHolders"/>
+    internal IReadOnlyList<ReplicaId> ValueHolders { get; set; } = [];
+
     internal PeerActivity Peers { get; } = new();
 
     /// <summary>How often the state has differed from a certified checkpoint.</summary>

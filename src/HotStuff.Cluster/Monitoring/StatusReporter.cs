@@ -111,6 +111,7 @@ internal sealed class StatusReporter(
             Hung = inquiry.Busy?.Hung,
             DivergedAt = actors.Checksums.DivergedAt,
             Blocks = actors.Counters.BlocksCommitted,
+            ValueHolders = [.. actors.Counters.ValueHolders],
             Version = ProgramVersion.Text,
             RulesVersion = opened.Epochs.LatestVersion,
             PendingEpoch = inquiry.Asker is ClientConnection { WantsPendingEpoch: true } ? known.NextAsJson : null,

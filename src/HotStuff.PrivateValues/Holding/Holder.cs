@@ -9,11 +9,13 @@ internal sealed class Holder
     private readonly ConcurrentDictionary<string, Lazy<Holding>> _holdings = new(StringComparer.Ordinal);
     private readonly IValueFiles _files;
     private volatile string? _self;
+    private volatile HostRole _role;
 
-    public Holder(IHotStuffClient client, IValueFiles files, IValueNetwork network)
+    public Holder(IHotStuffClient client, IValueFiles files, IValueNetwork network, MemberHosts? hosts = null, TimeProvider? time = null)
     {
         (Chain, _files, Network) = (new ValueChain(client), files, network);
-        Downloader = new Downloader(network, Time);
+        (Hosts, Time) = (hosts ?? MemberHosts.Alone, time ?? TimeProvider.System);
+        Downloader = new Downloader(network, Hosts, Time);
         (files as MirroredFiles)?.Missed = folder => _holdings.GetValueOrDefault(folder)?.Value.CheckWithin(TimeSpan.Zero);
     }
 
@@ -24,7 +26,12 @@ internal sealed class Holder
 
     public Downloader Downloader { get; }
 
-    public TimeProvider Time { get; } = TimeProvider.System;
+    public TimeProvider Time { get; }
+
+    public MemberHosts Hosts { get; }
+
+    /// <summary>As of the last overview.</summary>
+    public HostRole Role => _role;
 
     /// <summary>All folders, including those of another member as which this host has run.</summary>
     public IEnumerable<Shelf> Shelves => _files.Folders().Select(ShelfOf);
@@ -32,14 +39,30 @@ internal sealed class Holder
     public async Task<Overview> ReadOverviewAsync(CancellationToken cancellation)
     {
         var overview = await Chain.ReadAsync(new GetPrivatePeers(), cancellation);
-        _self = overview.Self;
+        (_role, _self) = (Hosts.RoleIn(overview), overview.Self);
         return overview;
+    }
+
+    /// <summary>A host that is not active must not store values that nobody can fetch, or speak for the active host's files.</summary>
+    public async ValueTask RequireActiveAsync(CancellationToken cancellation)
+    {
+        if (_self is null || _role != HostRole.Active)
+            await ReadOverviewAsync(cancellation);
+        if (_role is not HostRole.Active and var role)
+        {
+            var why = role == HostRole.Joining ? "is in no epoch yet" : "has left the chain";
+            throw Refusals.Of(PrivateValueProblem.ValueUnavailable, $"this host's replica {why}: use the member's other host");
+        }
     }
 
     public async ValueTask<string> SelfAsync(CancellationToken cancellation) => _self ?? (await ReadOverviewAsync(cancellation)).Self;
 
     /// <summary>The senders that have a folder.</summary>
-    public IEnumerable<string> StoredSenders(string self) => _files.Folders()
+    public IEnumerable<string> StoredSenders(string self) => SendersIn(_files, self);
+
+    public bool HasValues(string self) => StoredSenders(self).Any(sender => ShelfOf(FolderOf(self, sender)).Names.Any());
+
+    public static IEnumerable<string> SendersIn(IValueFiles files, string self) => files.Folders()
         .Where(folder => folder.StartsWith(FolderOf(self, ""), StringComparison.Ordinal))
         .Select(folder => folder[FolderOf(self, "").Length..])
         .Where(Ids.IsMember);
@@ -51,7 +74,7 @@ internal sealed class Holder
     }
 
     // With a grant of the wrong member, a host would otherwise delete all values as not its own.
-    private static string FolderOf(string self, string sender) => $"{self[..16]}-from-{sender}";
+    public static string FolderOf(string self, string sender) => $"{self[..16]}-from-{sender}";
 
     private Shelf ShelfOf(string folder) => _shelves.GetOrAdd(folder, _ => new(() => new Shelf(_files, folder))).Value;
 }

@@ -69,11 +69,7 @@ internal sealed class Holding(Holder holder, string self, string sender, Shelf s
             var history = Chain.History;
             await shelf.RecoverLogsAsync();
             foreach (var ids in shelf.ErasedIds().Chunk(ValueRules.MaxIds))
-            {
-                var (rows, _) = await Chain.ReadAsync(sender, ids, cancellation);
-                await RequestErasureAsync(rows.Values.Where(row => row.IsFor(self)).Select(row => row.Id), cancellation);
-            }
-
+                await RepeatErasuresAsync(ids, cancellation);
             await shelf.WriteHistoryAsync(history);
             _replayed = history;
             CheckWithin(TimeSpan.Zero);
@@ -82,6 +78,12 @@ internal sealed class Holding(Holder holder, string self, string sender, Shelf s
         {
             _replaying.Release();
         }
+    }
+
+    public async Task RepeatErasuresAsync(Guid[] ids, CancellationToken cancellation)
+    {
+        var (rows, _) = await Chain.ReadAsync(sender, ids, cancellation);
+        await RequestErasureAsync(rows.Values.Where(row => row.IsFor(self)).Select(row => row.Id), cancellation);
     }
 
     /// <summary>

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace HotStuff.PrivateValues;
 
 /// <summary>
@@ -20,6 +22,8 @@ internal sealed class ShelfCheck(Holder holder, Holding holding)
         string? problem = null;
         try
         {
+            if (Shelf.Backup is { } backup)
+                await CleanCopyAsync(backup, backup.Names.Where(name => Shelf.EntriesOf(name).Count == 0), cancellation);
             await Shelf.EqualizeAsync(cancellation);
         }
         catch (Exception failure) when (FileErrors.Is(failure))
@@ -38,36 +42,78 @@ internal sealed class ShelfCheck(Holder holder, Holding holding)
             }
 
             if (entries.Count + found.Count > ValueRules.MaxIds)
-                await RemoveStaleAsync(entries, cancellation);
+                await RemoveStaleAsync(Shelf, entries, cancellation);
             // Decided before the read, because a registration can complete right after it.
             var isRecent = (holder.Time.GetUtcNow() - Shelf.WrittenAt(name)).Duration() < RegistrationTime;
             entries.AddRange(found.Select(entry => (entry, holding.Sender == holding.Self && (isRecent || holding.Claims.Has(entry.Id)))));
         }
 
-        await RemoveStaleAsync(entries, cancellation);
+        await RemoveStaleAsync(Shelf, entries, cancellation);
         return problem;
     }
+
+    /// <summary>Moves the values and the record of erasures from a folder that this host no longer uses.</summary>
+    public async Task TakeOverAsync(Shelf former, CancellationToken cancellation)
+    {
+        foreach (var ids in former.ErasedIds().Chunk(ValueRules.MaxIds))
+        {
+            await holding.RepeatErasuresAsync(ids, cancellation);
+            await Shelf.EraseAsync(ids);
+        }
+
+        await CleanCopyAsync(former, former.Names, cancellation);
+        foreach (var name in former.Names)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            using var file = former.Open(name);
+            await Shelf.AddLackingAsync(file);
+        }
+
+        await former.ClearAsync();
+        // An erasure may have been confirmed meanwhile.
+        holding.CheckWithin(TimeSpan.Zero);
+    }
+
+    /// <summary>Whether this host has all values that its member has acknowledged or sent.</summary>
+    public async Task<bool> IsCompleteAsync(CancellationToken cancellation) => !await LackingAsync(cancellation).AnyAsync(cancellation);
 
     /// <summary>Fetches the values that this member has acknowledged or sent, and lacks. Returns the first problem.</summary>
     public async Task<string?> RefillAsync(CancellationToken cancellation)
     {
-        var (after, problem) = ((Guid?)null, (string?)null);
+        string? problem = null;
+        await foreach (var ids in LackingAsync(cancellation))
+        {
+            // A host that leaves would fetch what it has just handed over.
+            if (holder.Role == HostRole.Leaving)
+                return null;
+            var fetched = await holding.FetchAsync(ids, isDamaged: false, cancellation);
+            problem ??= fetched.Problem;
+        }
+
+        return problem;
+    }
+
+    private async IAsyncEnumerable<Guid[]> LackingAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        Guid? after = null;
         do
         {
             var page = await holder.Chain.ReadAsync(new ListPrivateValues(holding.Sender, null, after, ValueRules.MaxPage), cancellation);
             foreach (var ids in Shelf.Lacking(page.Ids).Chunk(ValueRules.MaxIds))
-            {
-                var fetched = await holding.FetchAsync(ids, isDamaged: false, cancellation);
-                problem ??= fetched.Problem;
-            }
-
+                yield return ids;
             after = page.Next;
         }
         while (after is not null);
-        return problem;
     }
 
-    private async Task RemoveStaleAsync(List<(FileEntry Entry, bool MayBeRegistered)> entries, CancellationToken cancellation)
+    /// <summary>Deletes erased values from files that this host lacks, before it takes those. No share in flight has such a file.</summary>
+    private async Task CleanCopyAsync(Shelf copy, IEnumerable<string> names, CancellationToken cancellation)
+    {
+        foreach (var entries in names.SelectMany(copy.EntriesOf).Chunk(ValueRules.MaxIds))
+            await RemoveStaleAsync(copy, [.. entries.Select(entry => (entry, MayBeRegistered: false))], cancellation);
+    }
+
+    private async Task RemoveStaleAsync(Shelf shelf, List<(FileEntry Entry, bool MayBeRegistered)> entries, CancellationToken cancellation)
     {
         if (entries.Count == 0)
             return;
@@ -82,7 +128,7 @@ internal sealed class ShelfCheck(Holder holder, Holding holding)
                 stale.Add(entry.Id);
         }
 
-        await Shelf.RemoveAsync(stale);
+        await shelf.RemoveAsync(stale);
         entries.Clear();
     }
 }

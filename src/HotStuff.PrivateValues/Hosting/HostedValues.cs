@@ -14,7 +14,12 @@ internal sealed class HostedValues(IServiceProvider services, IConfiguration con
 {
     private PrivateValueOptions Options => field ??= PrivateValueOptions.Read(configuration);
 
+    private ReplicaService? Service => field ??= services.GetService<ReplicaService>();
+
     public bool IsEnabled => Options.Enabled && !DocumentHost.IsAsked;
+
+    /// <summary>Whether the host is switched off, but must still erase its values, or hand them over.</summary>
+    public bool HasLeftovers => !IsInTest && Directories.HasValues;
 
     public bool HasGrant => ClientCapabilities.Of(Client) is not ({ Observer: not null } or { Reconnecting.Options.Credentials: null });
 
@@ -24,32 +29,24 @@ internal sealed class HostedValues(IServiceProvider services, IConfiguration con
     public IHotStuffClient Client => services.GetService<IHotStuffClient>()
         ?? throw new SettingsException("AddPrivateValues needs the host's client: call AddTypedReplica or AddTypedClient too");
 
-    /// <summary>Locks and opens the directory. Each chain has its own folder, so another chain never decides on these values.</summary>
+    /// <exception cref="SettingsException">The directories cannot be used.</exception>
+    public ValueDirectories Directories => field ??= ChooseDirectories();
+
+    public MemberHosts Hosts => field ??= new(
+        () => Node?.Self.Index, replica => ClientCapabilities.Of(Client).FindNode(replica), isSwitchedOff: !Options.Enabled);
+
+    /// <summary>Null until the replica has started, and in a host without one.</summary>
+    public ReplicaNode? Node => Service?.Replica?.Node;
+
     /// <exception cref="SettingsException">The directory cannot be used.</exception>
     public (IValueFiles Files, IDisposable Lock) OpenFiles()
     {
-        // A restore replaces the data directory, and members send it to each other, so the values must be outside.
-        var data = services.GetService<ReplicaService>() is null
-            ? FullPath("data")
-            : FullPath(services.GetRequiredService<ReplicaConfiguration>().Read().DataDirectory);
-        var root = FullPath(Options.Directory ?? $"{data}-private");
-        var backup = Options.BackupDirectory is { } given ? FullPath(given) : null;
-        if (IsWithin(root, data) || (backup is not null && (IsWithin(backup, data) || IsWithin(backup, root))))
-            throw new SettingsException($"{PrivateValueOptions.Section}: the directories must differ, and must be outside {data}");
-        var genesis = ClientCapabilities.Of(Client).Reconnecting?.Options.Genesis
-            ?? throw new SettingsException("AddPrivateValues needs the client of AddTypedReplica or AddTypedClient, or UseTestChain");
-        var chain = $"{genesis.ChainId.Hash}"[..16];
-        FileStream? held = null;
         try
         {
-            held = PrivateFiles.Open(Path.Combine(PrivateFiles.CreateDirectory(root), "lock"), FileMode.OpenOrCreate, FileShare.None);
-            var own = new DiskFiles(Path.Combine(root, chain));
-            own.Prepare();
-            return (backup is null ? own : new MirroredFiles(own, new DiskFiles(Path.Combine(backup, chain)), backup), held);
+            return Directories.Open();
         }
         catch (Exception problem) when (FileErrors.Is(problem))
         {
-            held?.Dispose();
             throw new SettingsException($"{PrivateValueOptions.Section}:Directory: {FileErrors.Describe(problem)}", problem);
         }
     }
@@ -59,7 +56,7 @@ internal sealed class HostedValues(IServiceProvider services, IConfiguration con
     {
         if (Options.Listen is { } given)
             return given;
-        var replica = services.GetService<ReplicaService>()?.Replica?.Node.Description.Address
+        var replica = Node?.Description.Address
             ?? throw new SettingsException($"{PrivateValueOptions.Section}:Listen is missing, which a host without a replica needs");
         // Members on one machine need no firewall rule, so any free port will do.
         return HostNames.IsLoopback(replica.Host)
@@ -67,11 +64,31 @@ internal sealed class HostedValues(IServiceProvider services, IConfiguration con
             : new IPEndPoint(Socket.OSSupportsIPv6 ? IPAddress.IPv6Any : IPAddress.Any, replica.Ports.PrivateValues);
     }
 
-    public IReadOnlyList<string> HostsOf(Peer member) =>
-        Options.Hosts.TryGetValue(member.Name, out var host) ? [host] : ClientCapabilities.Of(Client).HostsOf(member.Id);
+    /// <summary>Another member can direct connections only to its own validators.</summary>
+    public IReadOnlyList<string> HostsOf(Source source) => Hosts.NodeOf(source.Contact.Replica) switch
+    {
+        { } node when source.IsOwnMember => [node.Host],
+        _ when Options.Hosts.TryGetValue(source.Name, out var host) => [host],
+        { HasLeft: false } node when node.Member == source.Id => [node.Host],
+        _ => ClientCapabilities.Of(Client).HostsOf(source.Id),
+    };
 
-    private static bool IsWithin(string path, string directory) =>
-        path == directory || path.StartsWith(directory + Path.DirectorySeparatorChar, StringComparison.Ordinal);
+    private ValueDirectories ChooseDirectories()
+    {
+        // A restore replaces the data directory, and members send it to each other, so the values must be outside.
+        var data = FullPath(Service is null ? "data" : services.GetRequiredService<ReplicaConfiguration>().Read().DataDirectory);
+        var root = FullPath(Options.Directory ?? $"{data}{ValueDirectories.Suffix}");
+        var backup = Options.BackupDirectory is { } given ? FullPath(given) : null;
+        if (ValueDirectories.IsWithin(root, data)
+            || (backup is not null && new[] { data, root }.Any(one => ValueDirectories.IsWithin(backup, one))))
+        {
+            throw new SettingsException($"{PrivateValueOptions.Section}: the directories must differ, and must be outside {data}");
+        }
+
+        var genesis = ClientCapabilities.Of(Client).Reconnecting?.Options.Genesis
+            ?? throw new SettingsException("AddPrivateValues needs the client of AddTypedReplica or AddTypedClient, or UseTestChain");
+        return new ValueDirectories(FullPath("."), data, root, backup, Chain: $"{genesis.ChainId.Hash}"[..16]);
+    }
 
     private string FullPath(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path, environment.ContentRootPath));
 }

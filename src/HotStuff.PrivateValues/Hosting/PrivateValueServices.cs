@@ -8,7 +8,7 @@ public static class PrivateValueServices
 {
     /// <summary>
     /// Adds a <see cref="PrivateValueClient"/>, and the background work that delivers and erases this member's values. The host needs
-    /// <c>AddTypedReplica</c> or <c>AddTypedClient</c>. Only one host of each member may run it.
+    /// <c>AddTypedReplica</c> or <c>AddTypedClient</c>.
     /// </summary>
     public static IServiceCollection AddPrivateValues(this IServiceCollection services)
     {

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using HotStuff.Cluster;
+using HotStuff.Consensus;
 using HotStuff.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -55,19 +56,20 @@ internal sealed partial class ValueService : IHostedLifecycleService, IHealthChe
             {
                 _started.SetException(Refusals.Of(
                     PrivateValueProblem.ValueForbidden, "this host has no private values, because it has no grant or they are disabled"));
-                return;
+                if (DocumentHost.IsAsked || !_hosted.HasGrant || !_hosted.HasLeftovers)
+                    return;
             }
 
             IValueFiles files = new MemoryFiles();
             if (!_hosted.IsInTest)
                 (files, _lock) = _hosted.OpenFiles();
-            _holder = new Holder(
-                _hosted.Client, files, _hosted.IsInTest ? new MemoryNetwork() : new HttpsNetwork(_hosted.Address, _hosted.HostsOf));
-            _started.SetResult(_holder);
+            IValueNetwork network = _hosted.IsInTest ? new MemoryNetwork() : new HttpsNetwork(_hosted.Address, _hosted.HostsOf);
+            _holder = new Holder(_hosted.Client, files, network, _hosted.Hosts);
+            _started.TrySetResult(_holder);
         }
         catch (HotStuffException problem)
         {
-            _started.SetException(problem);
+            _started.TrySetException(problem);
             _failure?.Tell(problem);
             throw;
         }
@@ -79,9 +81,9 @@ internal sealed partial class ValueService : IHostedLifecycleService, IHealthChe
     public async Task StartedAsync(CancellationToken cancellationToken)
     {
         await CallerContext.LeaveAsync();
-        if (_holder is null || cancellationToken.IsCancellationRequested)
+        if (_holder is not { } holder || cancellationToken.IsCancellationRequested)
             return;
-        var synchronizer = new Synchronizer(_holder);
+        var synchronizer = new Synchronizer(holder, _hosted.IsInTest ? null : stopping => _hosted.Directories.TidyAsync(holder, stopping));
         try
         {
             var contact = await synchronizer.ListenAsync(cancellationToken);
@@ -158,6 +160,8 @@ internal sealed partial class ValueService : IHostedLifecycleService, IHealthChe
         try
         {
             _isBusy = await _synchronizer!.PollAsync(isPatient: true, stopping);
+            var holders = _synchronizer.Members.SelectMany(member => member.Contacts.Where(contact => MayHave(member, contact)));
+            _hosted.Node?.Counters.ValueHolders = [.. holders.Select(contact => new ReplicaId(contact.Replica!.Value))];
         }
         catch (RefusedException refusal) when (refusal.Kind == RefusalKind.NotUnderstood)
         {
@@ -165,6 +169,10 @@ internal sealed partial class ValueService : IHostedLifecycleService, IHealthChe
         }
 
         return null;
+
+        // No member may keep another's replica from being switched off.
+        bool MayHave(Peer member, Contact contact) =>
+            _hosted.Hosts.NodeOf(contact.Replica) is { } node && (node.Member ?? member.Id) == member.Id;
     }
 
     private void LogProblems()

@@ -14,6 +14,9 @@ internal static class Ids
     public const int MemberBytes = 32;
     public const int PerPack = 256;
 
+    /// <summary>The third group of each value's id. Its first digit is the version of custom UUIDs, which random ones never have.</summary>
+    public const ushort Mark = 0x8e5f;
+
     private static readonly SearchValues<char> Digits = SearchValues.Create("0123456789abcdef");
 
     public static bool IsMember(string? id) => id is { Length: 2 * MemberBytes } && !id.AsSpan().ContainsAnyExcept(Digits);
@@ -23,7 +26,13 @@ internal static class Ids
     {
         Span<byte> bytes = stackalloc byte[Bytes];
         BinaryPrimitives.WriteInt64BigEndian(bytes, now.ToUnixTimeMilliseconds() << 16);
-        RandomNumberGenerator.Fill(bytes[6..]);
+        RandomNumberGenerator.Fill(bytes[8..]);
+        return PackFrom(bytes);
+    }
+
+    public static Guid PackFrom(Span<byte> bytes)
+    {
+        BinaryPrimitives.WriteUInt16BigEndian(bytes[6..], Mark);
         return PackOf(Read(bytes));
     }
 

@@ -42,17 +42,24 @@ internal sealed record ConfirmPrivateErasures(string Sender, ImmutableArray<Guid
 [TimerOnly]
 internal sealed record ExpirePrivateValues(string Sender, Guid Pack) : ICommand, IValueRequest;
 
+/// <summary>Replaces the caller's contact for the same replica.</summary>
 internal sealed record PublishPrivateContact(Contact Contact) : ICommand, IValueRequest;
 
-/// <summary>A member's port, and the SHA-256 of its certificate. The host comes from the epoch, which the members have approved.</summary>
-internal sealed record Contact(int Port, string Fingerprint);
+internal sealed record WithdrawPrivateContact(int? Replica) : ICommand, IValueRequest;
+
+/// <summary>One of a member's hosts. Its address comes from the epoch, which the members have approved.</summary>
+/// <param name="Port">Its port.</param>
+/// <param name="Fingerprint">The SHA-256 of its certificate.</param>
+/// <param name="Replica">The replica in its process; null for none.</param>
+/// <param name="IsLeaving">Whether its operator has switched private values off.</param>
+internal sealed record Contact(int Port, string Fingerprint, int? Replica = null, bool IsLeaving = false);
 
 internal sealed record GetPrivatePeers : IQuery<Overview>, IValueRequest;
 
 /// <summary>The caller's id, the current members, and all senders of values that the caller holds or held.</summary>
 internal sealed record Overview(string Self, ImmutableArray<Peer> Members, ImmutableArray<Backlog> Senders);
 
-internal sealed record Peer(string Id, string Name, Contact? Contact = null);
+internal sealed record Peer(string Id, string Name, ImmutableArray<Contact> Contacts);
 
 /// <summary>The caller's queues for a sender that are not empty.</summary>
 internal sealed record Backlog(string Sender, ImmutableArray<Work> Queues);

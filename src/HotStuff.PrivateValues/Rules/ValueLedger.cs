@@ -62,12 +62,9 @@ internal sealed class ValueLedger(TypedStateMachine machine)
 
     public Account AccountOf(string holder, string sender) => ReadAccount(Entries.Find(AccountKey(holder, sender)));
 
-    public Contact? ContactOf(string member) => Entries.Find(Key(Kind.Contact, member)) is [var high, var low, .. var fingerprint]
-        ? new Contact((high << 8) | low, Convert.ToHexStringLower(fingerprint))
-        : null;
+    public ImmutableArray<Contact> ContactsOf(string member) => ContactList.Read(Entries.Find(Key(Kind.Contact, member)));
 
-    public void SetContact(string member, Contact contact) => Entries.Put(
-        Key(Kind.Contact, member), [(byte)(contact.Port >> 8), (byte)contact.Port, .. Convert.FromHexString(contact.Fingerprint)]);
+    public void SetContacts(string member, IEnumerable<Contact> all) => Entries.Put(Key(Kind.Contact, member), ContactList.ToBytes(all));
 
     /// <summary>Adds a row whose holders are all <see cref="HolderState.Done"/>.</summary>
     public void Add(ValueRow row)

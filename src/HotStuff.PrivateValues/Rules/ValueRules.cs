@@ -53,10 +53,12 @@ internal sealed class ValueRules(MachineState state, ValueLedger ledger, Func<in
     public void Apply(PublishPrivateContact publish)
     {
         // A fingerprint has the form of a member's id.
-        if (publish.Contact.Port is < 1 or > ushort.MaxValue || !Ids.IsMember(publish.Contact.Fingerprint))
-            throw Invalid("the port or the fingerprint is invalid");
-        ledger.SetContact(Caller, publish.Contact);
+        if (publish.Contact is { Port: < 1 or > ushort.MaxValue } or { Replica: < 0 } || !Ids.IsMember(publish.Contact.Fingerprint))
+            throw Invalid("the port, the fingerprint or the replica is invalid");
+        ledger.SetContacts(Caller, ContactsBut(publish.Contact.Replica).Append(publish.Contact).TakeLast(ContactList.Max));
     }
+
+    public void Apply(WithdrawPrivateContact withdraw) => ledger.SetContacts(Caller, ContactsBut(withdraw.Replica));
 
     public Overview Query(GetPrivatePeers get) => new(
         Caller,
@@ -91,8 +93,10 @@ internal sealed class ValueRules(MachineState state, ValueLedger ledger, Func<in
     private string Check(string sender, int count, int max) =>
         Ids.IsMember(sender) && count <= max ? Caller : throw Invalid($"a request needs a member's id, and may name {max} values");
 
+    private IEnumerable<Contact> ContactsBut(int? replica) => ledger.ContactsOf(Caller).Where(contact => contact.Replica != replica);
+
     private ImmutableArray<Peer> Members() =>
-        [.. state.Owners.Current.Select(owner => new Peer(owner.Id, owner.Name, ledger.ContactOf(owner.Id)))];
+        [.. state.Owners.Current.Select(owner => new Peer(owner.Id, owner.Name, ledger.ContactsOf(owner.Id)))];
 
     private IEnumerable<string> IdsOf(string reader) => reader == AllMembers
         ? state.Owners.Current.Select(owner => owner.Id)

@@ -18,6 +18,8 @@ internal sealed class MirroredFiles(DiskFiles own, DiskFiles backup, string volu
     /// <summary>Called with the folder whose copy has missed a change.</summary>
     public Action<string>? Missed { get; set; }
 
+    public IValueFiles Backup => backup;
+
     public IEnumerable<string> Folders() => own.Folders();
 
     public IEnumerable<string> List(string folder) => own.List(folder);
@@ -57,7 +59,7 @@ internal sealed class MirroredFiles(DiskFiles own, DiskFiles backup, string volu
             .Concat(own.List(folder).Where(name => Differs(folder, name)));
     }
 
-    /// <summary>A file that only the backup has is taken from there. If it was erased, the comparison with the chain deletes it.</summary>
+    /// <summary>A file that only the backup has is taken from there. The caller has deleted its erased values.</summary>
     public void Equalize(string folder, string name)
     {
         ImportIfMissing(folder, name);

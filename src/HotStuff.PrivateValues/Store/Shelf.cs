@@ -22,8 +22,13 @@ internal sealed class Shelf(IValueFiles files, string folder)
     private long _nextErasure = long.MinValue;
 
     /// <summary>The names of the files with values.</summary>
-    public IEnumerable<string> Names => files.List(folder)
-        .Where(name => name.EndsWith(PackSuffix, StringComparison.Ordinal) || name.EndsWith(ValueSuffix, StringComparison.Ordinal));
+    public IEnumerable<string> Names => files.List(folder).Where(IsValueFile);
+
+    /// <summary>The folder's copy; null without a backup.</summary>
+    public Shelf? Backup { get; } = files is MirroredFiles mirrored ? new Shelf(mirrored.Backup, folder) : null;
+
+    public static bool IsValueFile(string name) =>
+        name.EndsWith(PackSuffix, StringComparison.Ordinal) || name.EndsWith(ValueSuffix, StringComparison.Ordinal);
 
     public static string NameOf(Guid id, int length) => length <= ValueRow.SmallBytes ? PackName(id) : OwnName(id);
 
@@ -66,6 +71,22 @@ internal sealed class Shelf(IValueFiles files, string folder)
             Rewrite(pack.Key, [.. pack.Select(value => value.Entry.Id)], [.. pack]);
         _nextErasure = Math.Min(_nextErasure, small.Min(value => value.Entry.EraseAt));
     });
+
+    /// <summary>Copies the values of another folder's file that this folder lacks.</summary>
+    public async Task AddLackingAsync(ValueFile file)
+    {
+        var ids = Lacking(file.Entries.Select(entry => entry.Id)).ToHashSet();
+        var lacking = file.Entries.Where(entry => ids.Contains(entry.Id)).ToLookup(entry => entry.Length <= ValueRow.SmallBytes);
+        await AddAsync([.. lacking[true].Select(entry => (entry, file.ReadSalted(entry.Id)))]);
+        foreach (var entry in lacking[false])
+        {
+            using var draft = CreateDraft();
+            await file.SeekTo(entry.Id).CopyToAsync(draft.Stream, Commitment.ChunkBytes);
+            await AddAsync(draft, entry);
+        }
+    }
+
+    public Task ClearAsync() => ChangeAsync(() => files.List(folder).ToList().ForEach(name => files.Delete(folder, name)));
 
     public Task RemoveAsync(IReadOnlyCollection<Guid> ids) => ids.Count == 0 ? Task.CompletedTask : ChangeAsync(() => Remove(ids));
 

@@ -3,12 +3,12 @@ using System.Collections.Concurrent;
 namespace HotStuff.PrivateValues;
 
 /// <summary>Fetches values from their holders, and stores those that match their commitments.</summary>
-internal sealed class Downloader(IValueNetwork network, TimeProvider time)
+internal sealed class Downloader(IValueNetwork network, MemberHosts hosts, TimeProvider time)
 {
     // For each chunk of a response. So a holder that sends less than about 25 kB/s loses its turn.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    private readonly ConcurrentDictionary<string, long> _failedAt = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<(string Member, int Slot), long> _failedAt = new();
 
     /// <summary>Returns the values of one sender that no holder has delivered, and why.</summary>
     public async Task<(List<ValueRow> Missing, string Reasons)> DownloadAsync(
@@ -16,8 +16,9 @@ internal sealed class Downloader(IValueNetwork network, TimeProvider time)
     {
         var reasons = new List<string>();
         var sender = rows[0].Sender;
-        var holders = members.Where(member => member.Id != self)
-            .OrderBy(member => _failedAt.GetValueOrDefault(member.Id)).ThenBy(member => member.Id != sender);
+        var holders = members.SelectMany(member => hosts.SourcesOf(member, self))
+            .OrderBy(one => _failedAt.GetValueOrDefault((one.Id, one.Slot)))
+            .ThenBy(one => !one.IsOwnMember).ThenBy(one => one.Id != sender);
         foreach (var holder in holders)
         {
             var wanted = rows.FindAll(row => row.StateOf(holder.Id) == HolderState.Holding);
@@ -27,18 +28,20 @@ internal sealed class Downloader(IValueNetwork network, TimeProvider time)
             if (await TryAsync(holder, new FetchRequest(self, sender, [.. wanted.Select(row => row.Id)]), wanted, stored) is { } reason)
             {
                 reasons.Add($"{holder.Name} {reason}");
-                _failedAt[holder.Id] = time.GetTimestamp();
+                _failedAt[(holder.Id, holder.Slot)] = time.GetTimestamp();
             }
 
             rows = rows.FindAll(row => !stored.Contains(row.Id));
         }
 
+        reasons.AddRange(members
+            .Where(member => member.Id != self && member.Contacts.IsEmpty)
+            .Where(member => rows.Exists(row => row.StateOf(member.Id) == HolderState.Holding))
+            .Select(member => $"{member.Name} has not started a host with private values"));
         return (rows, reasons.Count > 0 ? string.Join("; ", reasons) : "no other current member has it");
 
-        async Task<string?> TryAsync(Peer holder, FetchRequest request, List<ValueRow> wanted, HashSet<Guid> stored)
+        async Task<string?> TryAsync(Source holder, FetchRequest request, List<ValueRow> wanted, HashSet<Guid> stored)
         {
-            if (holder.Contact is null)
-                return "has not started a host with private values";
             using var deadline = new Deadline(Timeout, time, cancellation);
             var transfer = new Transfer(shelf, deadline, stored);
             string? reason;

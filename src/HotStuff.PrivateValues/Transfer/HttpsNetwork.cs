@@ -21,7 +21,7 @@ namespace HotStuff.PrivateValues;
 /// </summary>
 /// <param name="address">Where to listen.</param>
 /// <param name="hostsOf">The hosts at which a member may be reached.</param>
-internal sealed class HttpsNetwork(Func<IPEndPoint> address, Func<Peer, IReadOnlyList<string>> hostsOf) : IValueNetwork
+internal sealed class HttpsNetwork(Func<IPEndPoint> address, Func<Source, IReadOnlyList<string>> hostsOf) : IValueNetwork
 {
     private const string Route = "/private-values/1";
     private const int MaxRequestsPerMember = 16;
@@ -32,7 +32,7 @@ internal sealed class HttpsNetwork(Func<IPEndPoint> address, Func<Peer, IReadOnl
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
 
     private readonly X509Certificate2 _certificate = CreateCertificate();
-    private readonly Dictionary<string, (Contact Contact, HttpClient Client)> _clients = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string Member, int Slot), (Contact Contact, HttpClient Client)> _clients = [];
     private readonly PartitionedRateLimiter<string> _requests = LimiterOf(MaxRequestsPerMember, queue: MaxRequestsPerMember);
     private readonly PartitionedRateLimiter<string> _connections = LimiterOf(MaxConnectionsPerAddress, queue: 0);
     private WebApplication? _web;
@@ -71,11 +71,11 @@ internal sealed class HttpsNetwork(Func<IPEndPoint> address, Func<Peer, IReadOnl
         return new Contact(new Uri(_web.Urls.First()).Port, FingerprintOf(_certificate));
     }
 
-    public async Task<Stream> FetchAsync(Peer holder, FetchRequest request, CancellationToken cancellation)
+    public async Task<Stream> FetchAsync(Source holder, FetchRequest request, CancellationToken cancellation)
     {
         if (hostsOf(holder) is not [var host, ..])
             throw new TransferException($"has no known validator: set {PrivateValueOptions.Section}:Hosts:{holder.Name}");
-        var place = HostNames.WithPort(host, holder.Contact!.Port);
+        var place = HostNames.WithPort(host, holder.Contact.Port);
         using var message = new HttpRequestMessage(HttpMethod.Post, $"https://member{Route}");
         message.Content = new ByteArrayContent(request.ToBytes());
         try
@@ -172,11 +172,11 @@ internal sealed class HttpsNetwork(Func<IPEndPoint> address, Func<Peer, IReadOnl
         }
     }
 
-    private HttpClient ClientOf(Peer holder)
+    private HttpClient ClientOf(Source holder)
     {
         lock (_clients)
         {
-            if (_clients.TryGetValue(holder.Id, out var known) && known.Contact == holder.Contact)
+            if (_clients.TryGetValue((holder.Id, holder.Slot), out var known) && known.Contact == holder.Contact)
                 return known.Client;
             known.Client?.Dispose();
             var handler = new SocketsHttpHandler
@@ -191,22 +191,22 @@ internal sealed class HttpsNetwork(Func<IPEndPoint> address, Func<Peer, IReadOnl
                 ConnectCallback = (_, cancellation) => ConnectAsync(holder, cancellation),
             };
             handler.SslOptions.LocalCertificateSelectionCallback = (_, _, _, _, _) => _certificate;
-            handler.SslOptions.RemoteCertificateValidationCallback = (_, own, _, _) => FingerprintOf(own) == holder.Contact!.Fingerprint;
+            handler.SslOptions.RemoteCertificateValidationCallback = (_, own, _, _) => FingerprintOf(own) == holder.Contact.Fingerprint;
             handler.SslOptions.CertificateChainPolicy = OfflinePolicy();
             var client = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
-            _clients[holder.Id] = (holder.Contact!, client);
+            _clients[(holder.Id, holder.Slot)] = (holder.Contact, client);
             return client;
         }
     }
 
-    private async ValueTask<Stream> ConnectAsync(Peer holder, CancellationToken cancellation)
+    private async ValueTask<Stream> ConnectAsync(Source holder, CancellationToken cancellation)
     {
         foreach (var host in hostsOf(holder))
         {
             using var deadline = new Deadline(ConnectTimeout, TimeProvider.System, cancellation);
             try
             {
-                return await HostRuntime.Default.ConnectAsync(host, holder.Contact!.Port, deadline.Token);
+                return await HostRuntime.Default.ConnectAsync(host, holder.Contact.Port, deadline.Token);
             }
             catch (Exception failure) when (failure is SocketException or IOException or OperationCanceledException)
             {

@@ -6,30 +6,38 @@ internal interface IValueNetwork : IAsyncDisposable
     /// <summary>Starts to serve, and returns the contact to publish.</summary>
     Task<Contact> ListenAsync(ValueServer server, CancellationToken cancellation);
 
-    /// <summary>Sends a request to a member that has a contact, and returns the response.</summary>
+    /// <summary>Sends a request to a host, and returns the response.</summary>
     /// <exception cref="TransferException">The member cannot be reached, or has rejected the request.</exception>
-    Task<Stream> FetchAsync(Peer holder, FetchRequest request, CancellationToken cancellation);
+    Task<Stream> FetchAsync(Source holder, FetchRequest request, CancellationToken cancellation);
 }
+
+/// <summary>A host that can be asked for values. The slot is its position among its member's contacts.</summary>
+internal sealed record Source(string Id, string Name, Contact Contact, int Slot = 0, bool IsOwnMember = false);
 
 /// <summary>A failure of another member. The message has nothing that the member has chosen, so it may be logged.</summary>
 internal sealed class TransferException(string message) : HotStuffException(message);
 
 /// <summary>
 /// Asks for values of one sender. For each id, the response has a byte that is 1 if the salt and the value follow, and otherwise 0. The
-/// chain has the lengths.
+/// chain has the lengths. With <c>OnlyPresence</c>, nothing follows, and 1 means that the host has the value and will keep it.
 /// </summary>
-internal sealed record FetchRequest(string Reader, string Sender, ImmutableArray<Guid> Values)
+internal sealed record FetchRequest(string Reader, string Sender, ImmutableArray<Guid> Values, bool OnlyPresence = false)
 {
     public const int MaxBytes = HeadBytes + (ValueRules.MaxIds * Ids.Bytes);
 
-    private const int HeadBytes = 2 * Ids.MemberBytes;
+    private const int HeadBytes = (2 * Ids.MemberBytes) + 1;
 
-    public static FetchRequest? TryRead(byte[] bytes) => bytes.Length is > HeadBytes and <= MaxBytes && bytes.Length % Ids.Bytes == 0
+    public static FetchRequest? TryRead(byte[] bytes) => bytes.Length is > HeadBytes and <= MaxBytes && bytes.Length % Ids.Bytes == 1
         ? new FetchRequest(
             Convert.ToHexStringLower(bytes, 0, Ids.MemberBytes),
             Convert.ToHexStringLower(bytes, Ids.MemberBytes, Ids.MemberBytes),
-            [.. bytes[HeadBytes..].Chunk(Ids.Bytes).Select(id => Ids.Read(id)).Distinct()])
+            [.. bytes[HeadBytes..].Chunk(Ids.Bytes).Select(id => Ids.Read(id)).Distinct()],
+            OnlyPresence: bytes[HeadBytes - 1] != 0)
         : null;
 
-    public byte[] ToBytes() => [.. Convert.FromHexString(Reader), .. Convert.FromHexString(Sender), .. Values.SelectMany(Ids.BytesOf)];
+    public byte[] ToBytes() =>
+    [
+        .. Convert.FromHexString(Reader), .. Convert.FromHexString(Sender), OnlyPresence ? (byte)1 : (byte)0,
+        .. Values.SelectMany(Ids.BytesOf),
+    ];
 }

@@ -17,9 +17,9 @@ internal sealed class MemoryNetwork : IValueNetwork
         return Task.FromResult(new Contact(Port: 1, _fingerprint));
     }
 
-    public async Task<Stream> FetchAsync(Peer holder, FetchRequest request, CancellationToken cancellation)
+    public async Task<Stream> FetchAsync(Source holder, FetchRequest request, CancellationToken cancellation)
     {
-        if (!Servers.TryGetValue(holder.Contact!.Fingerprint, out var known) || !known.TryGetTarget(out var server))
+        if (!Servers.TryGetValue(holder.Contact.Fingerprint, out var known) || !known.TryGetTarget(out var server))
             throw new TransferException("is not running");
         var response = new MemoryStream();
         try

@@ -5,11 +5,12 @@ namespace HotStuff.PrivateValues;
 /// <summary>Serves the values that this member holds to their sender and their readers.</summary>
 internal sealed class ValueServer(Holder holder)
 {
-    private volatile ILookup<string?, string> _membersByFingerprint = Array.Empty<string>().ToLookup(_ => (string?)null);
+    private volatile ILookup<string, string> _membersByFingerprint = Array.Empty<string>().ToLookup(one => one);
 
     /// <summary>Sets who may connect. The chain still decides on each request.</summary>
-    public void Admit(IEnumerable<Peer> members) =>
-        _membersByFingerprint = members.ToLookup(one => one.Contact?.Fingerprint, one => one.Id);
+    public void Admit(IEnumerable<Peer> members) => _membersByFingerprint = members
+        .SelectMany(member => member.Contacts, (member, contact) => (member.Id, contact.Fingerprint))
+        .ToLookup(one => one.Fingerprint, one => one.Id);
 
     public bool IsAdmitted(string fingerprint) => _membersByFingerprint.Contains(fingerprint);
 
@@ -21,7 +22,7 @@ internal sealed class ValueServer(Holder holder)
         // The files of a host that has just returned may still have erased values.
         var (rows, members) = await holder.Chain.QueryAsync(request.Sender, request.Values, cancellation);
         // No member is looked up by its fingerprint, so publishing another's gains nothing and blocks nobody.
-        if (!members.Any(member => member.Id == request.Reader && member.Contact?.Fingerprint == fingerprint))
+        if (!members.Any(member => member.Id == request.Reader && member.Contacts.Any(contact => contact.Fingerprint == fingerprint)))
             return false;
         var shelf = rows.Count == 0 ? null : (await holder.HoldingOfAsync(request.Sender, cancellation)).Shelf;
         var buffer = ArrayPool<byte>.Shared.Rent(Commitment.ChunkBytes);
@@ -37,9 +38,10 @@ internal sealed class ValueServer(Holder holder)
                     (name, file) = (next, shelf!.Open(next));
                 }
 
-                var left = row is not null && file.Has(row) ? Commitment.SaltBytes + row.Length : 0;
+                var isPresent = row is not null && file.Has(row) && (!request.OnlyPresence || holder.Role == HostRole.Active);
+                var left = isPresent && !request.OnlyPresence ? Commitment.SaltBytes + row!.Length : 0;
                 await MakeRoomAsync();
-                buffer[used++] = left > 0 ? (byte)1 : (byte)0;
+                buffer[used++] = isPresent ? (byte)1 : (byte)0;
                 for (var source = left > 0 ? file.SeekTo(id) : null; left > 0;)
                 {
                     await MakeRoomAsync();

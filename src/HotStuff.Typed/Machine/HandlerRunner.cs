@@ -45,7 +45,8 @@ internal sealed class HandlerRunner(
 
         var before = state.Clock;
         using var scope = new TableScope(state, isCommand: !handler.IsQuery);
-        var answer = Invoke(handler, record, cause);
+        var isForParts = cause == ChangeCause.Client && handler is { IsQuery: false, IsOfPart: false } && declarations.Parts.Count > 0;
+        var answer = Invoke(handler, record, isForParts ? Envelope.JsonOf(call).ToArray() : null);
         if (answer[0] == (byte)AnswerKind.Answer && !state.Tables.FitsQuota((record as IPartRequest)?.Allowance ?? Allowance.Quota))
             answer = state.Format.Refused(StorageLedger.RefusalCode, StorageLedger.Refusal);
         if (answer[0] == (byte)AnswerKind.Answer && state.Tables.HasChanges)
@@ -55,13 +56,13 @@ internal sealed class HandlerRunner(
         return answer;
     }
 
-    private byte[] Invoke(Handler handler, object record, ChangeCause cause)
+    private byte[] Invoke(Handler handler, object record, byte[]? jsonForParts)
     {
         try
         {
             return handler.IsOfPart
-                ? Answer(handler, record, cause)
-                : state.Budget.Run(handler.Request.Name, () => Answer(handler, record, cause));
+                ? Answer(handler, record, jsonForParts)
+                : state.Budget.Run(handler.Request.Name, () => Answer(handler, record, jsonForParts));
         }
         catch (RuleRefusal refusal)
         {
@@ -83,14 +84,14 @@ internal sealed class HandlerRunner(
         }
     }
 
-    private byte[] Answer(Handler handler, object record, ChangeCause cause)
+    private byte[] Answer(Handler handler, object record, byte[]? jsonForParts)
     {
         if (state.Caller is { } grant && rules.WhyDenied(grant, record) is { } denial)
             return Envelope.Answer(AnswerKind.Denied, denial);
-        if (cause == ChangeCause.Client && handler is { IsQuery: false, IsOfPart: false })
+        if (jsonForParts is not null)
         {
             foreach (var (part, _) in declarations.Parts)
-                part.Admit(record);
+                part.Admit(record, jsonForParts);
         }
 
         var json = state.JsonRules;

@@ -10,7 +10,7 @@ internal interface IMachinePart
     object Attach(TypedStateMachine machine, int since);
 
     /// <summary>Sees each of the service's own commands that a client sends, before the rules do. It may write, and refuse.</summary>
-    void Admit(object command);
+    void Admit(object command, ReadOnlySpan<byte> json);
 
     /// <summary>The part's line in a contract file.</summary>
     string Describe(int version);

@@ -122,7 +122,7 @@ public sealed class HolderTests : IAsyncLifetime
 
         async Task<List<byte>> FetchAsync(IValueNetwork network, string reader, string? fingerprint = null)
         {
-            var holder = new Peer(_alpha.Id, "alpha", _alpha.Contact with { Fingerprint = fingerprint ?? _alpha.Contact.Fingerprint });
+            var holder = new Source(_alpha.Id, "alpha", _alpha.Contact with { Fingerprint = fingerprint ?? _alpha.Contact.Fingerprint });
             await using var response = await network.FetchAsync(holder, new FetchRequest(reader, _alpha.Id, [value.Id]), default);
             using var bytes = new MemoryStream();
             await response.CopyToAsync(bytes);
@@ -214,7 +214,6 @@ public sealed class HolderTests : IAsyncLifetime
         Assert.Contains("the backup is incomplete", _alpha.Problems, StringComparison.Ordinal);
         Assert.Equal(["unmounted"], _world.PlacesOf(_secret));
 
-        _world.Age("unmounted");
         Directory.Move(_world.PathOf("unmounted"), _world.PathOf("alpha-backup"));
         Directory.Delete(_world.PathOf("alpha"), recursive: true);
         await (await _world.StartAsync("alpha", hasBackup: true)).WorkAsync();
@@ -275,7 +274,7 @@ public sealed class HolderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_second_host_of_a_member_is_reported()
+    public async Task A_second_host_without_a_replica_is_reported()
     {
         await _alpha.WorkAsync();
         for (var round = 0; round < 2; round++)
@@ -285,7 +284,7 @@ public sealed class HolderTests : IAsyncLifetime
         }
 
         Assert.Contains("another host of this member", _alpha.Problems, StringComparison.Ordinal);
-        Assert.Contains(new Peer(_alpha.Id, "alpha", _alpha.Contact), (await _beta.Holder.ReadOverviewAsync(default)).Members);
+        Assert.Equal(_alpha.Contact, (await _beta.Holder.ReadOverviewAsync(default)).Members.Single(one => one.Id == _alpha.Id).Contacts.Single());
     }
 
     private List<byte[]> KeysFrom(byte[] prefix)
@@ -315,7 +314,7 @@ public sealed class HolderTests : IAsyncLifetime
 
         public Task<Contact> ListenAsync(ValueServer server, CancellationToken cancellation) => _inner.ListenAsync(server, cancellation);
 
-        public async Task<Stream> FetchAsync(Peer holder, FetchRequest request, CancellationToken cancellation)
+        public async Task<Stream> FetchAsync(Source holder, FetchRequest request, CancellationToken cancellation)
         {
             var (bytes, pipe) = (((MemoryStream)await _inner.FetchAsync(holder, request, cancellation)).ToArray(), new Pipe());
             _ = Task.Run(

@@ -21,19 +21,29 @@ internal sealed class ValueWorld : IAsyncDisposable
 
     public long History { get; private set; }
 
+    /// <summary>The replicas that the epochs list.</summary>
+    public Dictionary<int, NodePlace> Nodes { get; } = [];
+
+    /// <summary>The hosts' clock, which a test can put forward.</summary>
+    public ShiftedTime Time { get; } = new();
+
     public string PathOf(string name) => _directory.File(name);
 
     /// <summary>The top folders that have a text.</summary>
     public string[] PlacesOf(string text) => [.. Marker.FilesWith(text, _directory.Path).Select(file => file.Split('/')[0]).Distinct()];
 
-    /// <summary>Starts a member on its directory, in place of its earlier host.</summary>
-    public async Task<ValueMember> StartAsync(string name, IValueNetwork? network = null, bool hasBackup = false)
+    /// <summary>Starts a member on its directory, in place of its earlier host. "alpha@4" is its host with the replica r4.</summary>
+    public async Task<ValueMember> StartAsync(string name, IValueNetwork? network = null, bool hasBackup = false, bool isSwitchedOff = false)
     {
         await StopAsync(name);
         var own = new DiskFiles(PathOf(name));
         own.Prepare();
         IValueFiles files = hasBackup ? new MirroredFiles(own, new DiskFiles(PathOf($"{name}-backup")), PathOf($"{name}-backup")) : own;
-        var member = new ValueMember(name, new Holder(new Restorable(Chain.As(name), this), files, network ?? new MemoryNetwork()));
+        var parts = name.Split('@');
+        var hosts = new MemberHosts(
+            () => parts is [_, var index] ? int.Parse(index, provider: null) : null, replica => Nodes.GetValueOrDefault(replica.Index), isSwitchedOff);
+        var holder = new Holder(new Restorable(Chain.As(parts[0]), this), files, network ?? new MemoryNetwork(), hosts, Time);
+        var member = new ValueMember(name, holder);
         _members.Add(member);
         member.Contact = await member.Synchronizer.ListenAsync(CancellationToken.None);
         await member.Holder.Chain.SendAsync(new PublishPrivateContact(member.Contact), CancellationToken.None);
@@ -47,10 +57,11 @@ internal sealed class ValueWorld : IAsyncDisposable
         _members.RemoveAll(member => member.Name == name);
     }
 
-    public async Task SettleAsync()
+    public async Task SettleAsync(int secondsPerRound = 0)
     {
         for (var round = 0; round < 3; round++)
         {
+            Time.Shift += TimeSpan.FromSeconds(secondsPerRound);
             foreach (var member in _members)
                 await member.WorkAsync();
         }
@@ -122,11 +133,18 @@ internal sealed class ValueWorld : IAsyncDisposable
     }
 }
 
+internal sealed class ShiftedTime : TimeProvider
+{
+    public TimeSpan Shift { get; set; }
+
+    public override long GetTimestamp() => base.GetTimestamp() + (long)(Shift.TotalSeconds * TimestampFrequency);
+}
+
 internal sealed class ValueMember(string name, Holder holder)
 {
     public string Name => name;
 
-    public string Id => TestAuthorities.OwnerOf(name);
+    public string Id => TestAuthorities.OwnerOf(name.Split('@')[0]);
 
     public Holder Holder => holder;
 

@@ -91,6 +91,87 @@ public sealed class ConsortiumTests : IDisposable
         Assert.Contains(kept.Marker, await OpenAsync(Beta, kept), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_replaced_replica_may_be_switched_off_once_its_successor_has_the_members_values()
+    {
+        await FoundAsync();
+        var own = await DeliverAsync(Gamma, "gamma");
+        using var next = new DepotMember(_directory.Path, "next", replica: 4);
+        var file = next.PathOf("epoch-1.json");
+        File.Copy(Alpha.PathOf("genesis.json"), next.PathOf("genesis.json"));
+        await next.OnChainAsync("epoch", "draft", "--replace", "3", "--hosts", "127.0.0.1", "--base-port", $"{FreePorts.BasePort(6)}");
+        foreach (var member in new[] { Alpha, Beta, Gamma, next })
+            await member.OnChainAsync("epoch", "approve", file, "--key", member.KeyFile, "--yes");
+        await Gamma.TryRunAsync("epoch", "submit", file, "--genesis", "genesis.json");
+
+        // Without a grant, the new host cannot take anything over.
+        await next.StartAsync($"--HotStuff:NextEpochFile={file}");
+        await Eventually.Holds(async () => (await Gamma.TryRunAsync("epoch", "submit", file, "--genesis", "genesis.json")).ExitCode == 0);
+        await WhenStatusAsync("must stay for now: private values");
+        var last = await DeliverAsync(Gamma, "gamma");
+        next.Kill();
+        await next.GrantAsync(Gamma.PathOf("authority.key"));
+        await next.StartAsync($"--HotStuff:NextEpochFile={file}");
+        await WhenStatusAsync("may be switched off");
+
+        Gamma.Kill();
+        Assert.All([own, last], lot => Assert.Equal(["next/backup-private", "next/data-private"], PlacesOf(lot.Marker)));
+        Assert.Contains(own.Marker, await OpenAsync(next, own), StringComparison.Ordinal);
+        await DeliverAsync(next, "beta");
+
+        Task WhenStatusAsync(string text) =>
+            Eventually.Holds(async () => (await Alpha.OnChainAsync("epoch", "status")).Contains(text, StringComparison.Ordinal), text);
+    }
+
+    [Fact]
+    public async Task An_observers_host_reads_the_restored_history_and_holds_no_values()
+    {
+        var (validator, observer) = (Beta, new DepotMember(_directory.Path, "regulator", replica: 1));
+        using var owned = observer;
+        await validator.RunAsync("member", "create", "beta", "--host", "127.0.0.1", "--authority", "--base-port", $"{FreePorts.BasePort(2)}");
+        await observer.RunAsync("member", "create", "regulator", "--host", "127.0.0.1", "--base-port", $"{FreePorts.BasePort(2)}");
+        await validator.RunAsync("member", "assemble", "beta.member.json", "--chain", "depot", "--machine", "depot", "--state-machine-version", "1");
+        await validator.RunAsync("member", "check", "genesis.json");
+        await validator.GrantAsync("authority.key");
+        string[] key = ["--key", "replica-0.key"];
+        await validator.StartAsync("--HotStuff:KeyFile=replica-0.key");
+        var (admission, salvage, backup) = (validator.PathOf("epoch-1.json"), validator.PathOf("epoch-2.json"), validator.PathOf("monday.backup"));
+        var kept = await DeliverAsync(validator, "beta");
+        await validator.OnChainAsync("epoch", "draft", "--add-member", observer.PathOf("regulator.member.json"), "--as-observers");
+        await validator.OnChainAsync(["epoch", "approve", admission, .. key, "--yes"]);
+        await validator.OnChainAsync("epoch", "submit", admission);
+        File.Copy(validator.PathOf("genesis.json"), observer.PathOf("genesis.json"));
+        await observer.RunAsync("member", "check", admission);
+        await observer.StartAsync($"--HotStuff:NextEpochFile={admission}");
+        await validator.OnChainAsync(["backup", backup, .. key]);
+        var lost = await DeliverAsync(validator, "beta");
+        await Eventually.Holds(async () => await ObservedAsync(lost) == 20);
+
+        var restored = new List<string>();
+        foreach (var node in new[] { validator, observer })
+        {
+            node.Kill();
+            Directory.Move(node.PathOf("data"), node.PathOf("lost-data"));
+            await node.OnChainAsync("restore", backup, "--data", "data", "--lost-chain");
+            restored.AddRange("--restored", (await File.ReadAllTextAsync(node.PathOf("data/restore.id"))).Trim());
+        }
+
+        await validator.OnChainAsync(["epoch", "salvage", "--backup", backup, .. restored]);
+        await validator.OnChainAsync(["epoch", "approve", salvage, .. key, .. restored[..2], "--yes"]);
+        foreach (var node in new[] { validator, observer })
+            await node.OnChainAsync("restore", "--salvage", salvage, "--data", "data");
+        await observer.StartAsync($"--HotStuff:NextEpochFile={admission}");
+
+        Assert.Equal((20, 0), (await ObservedAsync(kept), await ObservedAsync(lost)));
+        await validator.StartAsync("--HotStuff:KeyFile=replica-0.key");
+        var later = await DeliverAsync(validator, "beta");
+        await Eventually.Holds(async () => await ObservedAsync(later) == 20);
+        await OpenAsync(observer, later, expected: HttpStatusCode.Forbidden);
+        Assert.Equal(["beta/backup-private", "beta/data-private"], PlacesOf(later.Marker));
+
+        async Task<int> ObservedAsync(Lot lot) => (await CountAsync(lot, observer)).Values;
+    }
+
     /// <summary>Alpha alters its files while gamma is down. Only one of the two lots has another holder.</summary>
     private async Task CheckFalseHolderAsync()
     {
@@ -283,8 +364,8 @@ public sealed class ConsortiumTests : IDisposable
         }
     }
 
-    private async Task<Counts> CountAsync(Lot lot) =>
-        JsonSerializer.Deserialize<Counts>(await Beta.CallAsync(HttpMethod.Get, $"lots/{lot.Name}"), JsonSerializerOptions.Web)!;
+    private async Task<Counts> CountAsync(Lot lot, DepotMember? at = null) =>
+        JsonSerializer.Deserialize<Counts>(await (at ?? Beta).CallAsync(HttpMethod.Get, $"lots/{lot.Name}"), JsonSerializerOptions.Web)!;
 
     private Task WhenAsync(Lot lot, Func<Counts, bool> holds, [System.Runtime.CompilerServices.CallerLineNumber] int line = 0) =>
         Eventually.Holds(async () => holds(await CountAsync(lot)), $"the counts in line {line}");

@@ -9,6 +9,8 @@ internal sealed class DepotMember(string root, string name, int replica) : IDisp
 {
     public static readonly string Service = Path.Combine(Checkout.OutputOf("tests/Depot"), "Depot.dll");
 
+    private static readonly string[] Granted = ["--HotStuffClient:ClientKeyFile=client.key", "--HotStuffClient:GrantFile=client.grant"];
+
     private readonly string _folder = Directory.CreateDirectory(Path.Combine(root, name)).FullName;
     private readonly ConcurrentQueue<string> _log = new();
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromMinutes(10) };
@@ -34,13 +36,13 @@ internal sealed class DepotMember(string root, string name, int replica) : IDisp
         await GrantCommands.GrantAsync(_clientKey, PathOf(authorityFile), PathOf("genesis.json"), PathOf("client.grant"));
     }
 
-    public async Task StartAsync()
+    public async Task StartAsync(params string[] settings)
     {
         string[] arguments =
         [
             Service, "--urls=http://127.0.0.1:0", "--Logging:LogLevel:Microsoft.AspNetCore=Warning", $"--HotStuff:KeyFile={KeyFile}",
             "--HotStuff:Ops:Enabled=false", "--HotStuff:DataDirectory=data", "--HotStuff:ArchiveDirectory=archive",
-            "--HotStuffClient:ClientKeyFile=client.key", "--HotStuffClient:GrantFile=client.grant",
+            .. File.Exists(PathOf("client.grant")) ? Granted : [], .. settings,
             $"--HotStuffPrivateValues:BackupDirectory={Directory.CreateDirectory(PathOf("backup-private")).FullName}",
         ];
         var earlierLines = _log.Count;
@@ -95,12 +97,14 @@ internal sealed class DepotMember(string root, string name, int replica) : IDisp
         return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
-    public Task OnChainAsync(params string[] arguments) => RunAsync([.. arguments, "--genesis", "genesis.json"]);
+    public Task<string> OnChainAsync(params string[] arguments) => RunAsync([.. arguments, "--genesis", "genesis.json"]);
 
-    public async Task RunAsync(params string[] arguments)
+    public async Task<string> RunAsync(params string[] arguments) => (await TryRunAsync(arguments)).Succeeded();
+
+    public async Task<ProcessResult> TryRunAsync(params string[] arguments)
     {
         using var process = new SampleProcess(HotStuffProcess.Program, _folder, arguments);
-        (await process.EndAsync()).Succeeded();
+        return await process.EndAsync();
     }
 
     public void Dispose()

@@ -134,6 +134,38 @@ public sealed class PrivateValueTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_value_in_any_text_is_kept_but_only_by_its_sender()
+    {
+        static byte[] Json(PrivateValue value, int indent) => Encoding.UTF8.GetBytes(new string(' ', indent) + JsonSerializer.Serialize(value));
+        Func<PrivateValue, Note>[] forms =
+        [
+            value => new(JsonSerializer.Serialize(value)), value => new($"<price>{value}</price>"), value => new($"{value.Id}"),
+            value => new("", Json(value, 0)), value => new("", Json(value, 1)), value => new("", Json(value, 2)),
+            value => new($"data:{Convert.ToBase64String(Encoding.UTF8.GetBytes($"{value.Id}"))}"),
+        ];
+        var values = await Task.WhenAll(forms.Select(_ => ShareAsync("a")));
+        foreach (var (form, value) in forms.Zip(values))
+            await As("alpha").SendAsync(form(value));
+        var foreign = await ShareAsync("b");
+        await As("beta").SendAsync(forms[0](foreign));
+
+        _clock.Advance(TimeSpan.FromDays(2));
+
+        Assert.All(await Task.WhenAll(values.Select(value => _beta.GetStatusAsync(value))), status => Assert.False(status.IsErased));
+        Assert.True((await _beta.GetStatusAsync(foreign)).IsErased);
+    }
+
+    [Fact]
+    [Trait("Run", "long")]
+    public void A_fault_simulation_shares_delivers_and_erases_values()
+    {
+        var report = FaultSimulation.RunWithReport(
+            () => new Offers(), () => new Traders(), new() { Chain = Crypto.ChainOptions.Default, Authorities = ["alpha", "beta"], Seeds = 2 });
+
+        Assert.True(Traders.Rounds > 0, $"{report}");
+    }
+
+    [Fact]
     public async Task A_retry_does_not_share_an_erased_value_again()
     {
         await _alpha.EraseAsync(await ShareAsync("a", null, "order-1"));
@@ -307,6 +339,8 @@ public sealed class PrivateValueTests : IAsyncLifetime
 
     public sealed record Publish(JsonElement? Document) : ICommand;
 
+    public sealed record Note(string Text, byte[]? Bytes = null) : ICommand;
+
     public sealed record Withdraw(string Item) : ICommand;
 
     public sealed record GetStatus(string Item) : IQuery<PrivateValueStatus>;
@@ -326,12 +360,36 @@ public sealed class PrivateValueTests : IAsyncLifetime
 
         public static void Apply(Publish publish) => _ = publish;
 
+        public static void Apply(Note note) => _ = note;
+
         public void Apply(Withdraw withdraw) => _prices.Erase(_offers[withdraw.Item]);
 
         public PrivateValueStatus Query(GetStatus get) => _prices.StatusOf(_offers[get.Item]);
 
         protected override string? WhyDenied(ClientGrant grant, object request) =>
             request is UsePrivateValues && grant.Name == "intern" ? "interns see no prices" : null;
+    }
+
+    private sealed class Traders : IWorkload
+    {
+        private static int _rounds;
+
+        public static int Rounds => _rounds;
+
+        public async Task RequestAsync(TypedClient client, Random random)
+        {
+            var (seller, buyer, item) = (client.As("alpha"), client.As("beta"), $"item-{random.Next()}");
+            var price = await seller.SimulateShareAsync(random, ["beta"]);
+            await seller.SendAsync(new Offer(item, price));
+            await buyer.SimulateDeliveryAsync(price);
+            Assert.Equal(2, (await buyer.ReadAsync(new GetStatus(item))).Holders.Length);
+            await buyer.SendAsync(new Withdraw(item));
+            await buyer.SimulateDeliveryAsync(price);
+            Assert.Equal(price.Sender, Assert.Single((await buyer.ReadAsync(new GetStatus(item))).Holders));
+            Interlocked.Increment(ref _rounds);
+        }
+
+        public Task CheckAsync(TypedClient client) => client.GetOwnersAsync();
     }
 
     private sealed class SmallShares : TypedStateMachine

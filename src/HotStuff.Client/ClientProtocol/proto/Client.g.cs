@@ -93,7 +93,7 @@ namespace HotStuff.ClientProtocol {
             "KAwSDwoHc2Vzc2lvbhgGIAEoDBISCgpoaXN0b3J5X2lkGAcgASgMImwKDVN0",
             "YXR1c1JlcXVlc3QSCgoCaWQYASABKAQSFgoOaW5jbHVkZV9kaWdlc3QYAiAB",
             "KAgSGAoQaW5jbHVkZV9ldmlkZW5jZRgDIAEoCBIdChVpbmNsdWRlX3BlbmRp",
-            "bmdfZXBvY2gYCiABKAgiigkKC1N0YXR1c1JlcGx5EgoKAmlkGAEgASgEEgwK",
+            "bmdfZXBvY2gYCiABKAgioQkKC1N0YXR1c1JlcGx5EgoKAmlkGAEgASgEEgwK",
             "BHZpZXcYAiABKAQSDgoGbGVhZGVyGAMgASgNEhgKEGNvbW1pdHRlZF9oZWln",
             "aHQYBCABKAQSFwoPZXhlY3V0ZWRfaGVpZ2h0GAUgASgEEhMKC2xvY2tlZF92",
             "aWV3GAYgASgEEhQKDGhpZ2hfcWNfdmlldxgHIAEoBBIUCgxwZWVyc19wcm92",
@@ -119,20 +119,21 @@ namespace HotStuff.ClientProtocol {
             "KAgSEQoJY29uZGl0aW9uGEIgASgNEhcKD3Nsb3dfdmFsaWRhdG9ycxhDIAMo",
             "DRIQCghjbG9ja19tcxhEIAEoBBIRCglodW5nX2tpbmQYRiABKA0SEQoJaHVu",
             "Z19uYW1lGEcgASgJEhMKC2h1bmdfbWVtYmVyGEggASgJEhMKC2h1bmdfaGVp",
-            "Z2h0GEkgASgEIhsKCkVwb2NoQmVnYW4SDQoFZXBvY2gYASABKAQiIQoQSGFu",
-            "ZG92ZXJzUmVxdWVzdBINCgVzaW5jZRgBIAEoBCIcCglIYW5kb3ZlcnMSDwoH",
-            "ZW5jb2RlZBgBIAMoDCI+CgxQcm9wb3NlRXBvY2gSCgoCaWQYASABKAQSDgoG",
-            "Y2hhbmdlGAIgASgMEhIKCndpdGhkcmF3YWwYAyABKAwiPwoNRXBvY2hQcm9w",
-            "b3NlZBIKCgJpZBgBIAEoBBIPCgdwcm9ibGVtGAIgASgJEhEKCW9ic3RhY2xl",
-            "cxgDIAEoDSItCg5BZGRyZXNzTm90aWNlcxIKCgJpZBgBIAEoBBIPCgdlbmNv",
-            "ZGVkGAIgAygMIv0BCg1CYWNrdXBSZXF1ZXN0EjEKBGtpbmQYASABKA4yIy5o",
-            "b3RzdHVmZi5jbGllbnQuQmFja3VwUmVxdWVzdC5LaW5kEg8KB3N1YmplY3QY",
-            "AiABKAwSDgoGbnVtYmVyGAMgASgEEhAKCGFyZ3VtZW50GAQgASgMIoUBCgRL",
-            "aW5kEg0KCUNIQUxMRU5HRRAAEhAKDEFVVEhFTlRJQ0FURRABEg4KCkNIRUNL",
-            "UE9JTlQQAhIMCghNQU5JRkVTVBADEgkKBUNIVU5LEAQSCQoFUEFHRVMQBRIK",
-            "CgZCTE9DS1MQBhINCglDT01QTEVURUQQBxINCglDSEVDS1NVTVMQCCIvCgtC",
-            "YWNrdXBSZXBseRINCgVwYXJ0cxgBIAMoDBIRCglpc19kZW5pZWQYAiABKAhC",
-            "GqoCF0hvdFN0dWZmLkNsaWVudFByb3RvY29sYgZwcm90bzM="));
+            "Z2h0GEkgASgEEhUKDXZhbHVlX2hvbGRlcnMYWiADKA0iGwoKRXBvY2hCZWdh",
+            "bhINCgVlcG9jaBgBIAEoBCIhChBIYW5kb3ZlcnNSZXF1ZXN0Eg0KBXNpbmNl",
+            "GAEgASgEIhwKCUhhbmRvdmVycxIPCgdlbmNvZGVkGAEgAygMIj4KDFByb3Bv",
+            "c2VFcG9jaBIKCgJpZBgBIAEoBBIOCgZjaGFuZ2UYAiABKAwSEgoKd2l0aGRy",
+            "YXdhbBgDIAEoDCI/Cg1FcG9jaFByb3Bvc2VkEgoKAmlkGAEgASgEEg8KB3By",
+            "b2JsZW0YAiABKAkSEQoJb2JzdGFjbGVzGAMgASgNIi0KDkFkZHJlc3NOb3Rp",
+            "Y2VzEgoKAmlkGAEgASgEEg8KB2VuY29kZWQYAiADKAwi/QEKDUJhY2t1cFJl",
+            "cXVlc3QSMQoEa2luZBgBIAEoDjIjLmhvdHN0dWZmLmNsaWVudC5CYWNrdXBS",
+            "ZXF1ZXN0LktpbmQSDwoHc3ViamVjdBgCIAEoDBIOCgZudW1iZXIYAyABKAQS",
+            "EAoIYXJndW1lbnQYBCABKAwihQEKBEtpbmQSDQoJQ0hBTExFTkdFEAASEAoM",
+            "QVVUSEVOVElDQVRFEAESDgoKQ0hFQ0tQT0lOVBACEgwKCE1BTklGRVNUEAMS",
+            "CQoFQ0hVTksQBBIJCgVQQUdFUxAFEgoKBkJMT0NLUxAGEg0KCUNPTVBMRVRF",
+            "RBAHEg0KCUNIRUNLU1VNUxAIIi8KC0JhY2t1cFJlcGx5Eg0KBXBhcnRzGAEg",
+            "AygMEhEKCWlzX2RlbmllZBgCIAEoCEIaqgIXSG90U3R1ZmYuQ2xpZW50UHJv",
+            "dG9jb2xiBnByb3RvMw=="));
       descriptor = pbr::FileDescriptor.FromGeneratedCode(descriptorData,
           new pbr::FileDescriptor[] { },
           new pbr::GeneratedClrTypeInfo(null, null, new pbr::GeneratedClrTypeInfo[] {
@@ -160,7 +161,7 @@ namespace HotStuff.ClientProtocol {
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Push), global::HotStuff.ClientProtocol.Push.Parser, new[]{ "Id", "Page" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.PushedPage), global::HotStuff.ClientProtocol.PushedPage.Parser, new[]{ "Epoch", "Topic", "After", "Height", "Page", "Session", "HistoryId" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusRequest), global::HotStuff.ClientProtocol.StatusRequest.Parser, new[]{ "Id", "IncludeDigest", "IncludeEvidence", "IncludePendingEpoch" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusReply), global::HotStuff.ClientProtocol.StatusReply.Parser, new[]{ "Id", "View", "Leader", "CommittedHeight", "ExecutedHeight", "LockedView", "HighQcView", "PeersProven", "PendingCommands", "Timeouts", "Blocks", "CommandsExecuted", "Duplicates", "StateDigest", "Version", "UptimeMs", "CpuSeconds", "RssBytes", "OpsMembers", "CheckpointHeight", "OldestHeight", "BlocksFetched", "SnapshotsFetched", "EvidenceCount", "Evidence", "DivergedAt", "CpuUserSeconds", "RssPeakBytes", "GcPauseUs", "GcCount", "AllocatedBytes", "PeerBytesSent", "PeerBytesReceived", "ClientBytesSent", "ClientBytesReceived", "Flushes", "RulesVersion", "PendingEpoch", "DroppedDraft", "LatestTypedFormat", "Epoch", "OnlyFollows", "Floor", "HighestCertified", "Remembering", "Stopping", "Condition", "SlowValidators", "ClockMs", "HungKind", "HungName", "HungMember", "HungHeight" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusReply), global::HotStuff.ClientProtocol.StatusReply.Parser, new[]{ "Id", "View", "Leader", "CommittedHeight", "ExecutedHeight", "LockedView", "HighQcView", "PeersProven", "PendingCommands", "Timeouts", "Blocks", "CommandsExecuted", "Duplicates", "StateDigest", "Version", "UptimeMs", "CpuSeconds", "RssBytes", "OpsMembers", "CheckpointHeight", "OldestHeight", "BlocksFetched", "SnapshotsFetched", "EvidenceCount", "Evidence", "DivergedAt", "CpuUserSeconds", "RssPeakBytes", "GcPauseUs", "GcCount", "AllocatedBytes", "PeerBytesSent", "PeerBytesReceived", "ClientBytesSent", "ClientBytesReceived", "Flushes", "RulesVersion", "PendingEpoch", "DroppedDraft", "LatestTypedFormat", "Epoch", "OnlyFollows", "Floor", "HighestCertified", "Remembering", "Stopping", "Condition", "SlowValidators", "ClockMs", "HungKind", "HungName", "HungMember", "HungHeight", "ValueHolders" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.EpochBegan), global::HotStuff.ClientProtocol.EpochBegan.Parser, new[]{ "Epoch" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.HandoversRequest), global::HotStuff.ClientProtocol.HandoversRequest.Parser, new[]{ "Since" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Handovers), global::HotStuff.ClientProtocol.Handovers.Parser, new[]{ "Encoded" }, null, null, null, null),
@@ -8576,6 +8577,7 @@ namespace HotStuff.ClientProtocol {
       hungName_ = other.hungName_;
       hungMember_ = other.hungMember_;
       hungHeight_ = other.hungHeight_;
+      valueHolders_ = other.valueHolders_.Clone();
       _unknownFields = pb::UnknownFieldSet.Clone(other._unknownFields);
     }
 
@@ -9279,6 +9281,20 @@ namespace HotStuff.ClientProtocol {
       }
     }
 
+    /// <summary>Field number for the "value_holders" field.</summary>
+    public const int ValueHoldersFieldNumber = 90;
+    private static readonly pb::FieldCodec<uint> _repeated_valueHolders_codec
+        = pb::FieldCodec.ForUInt32(722);
+    private readonly pbc::RepeatedField<uint> valueHolders_ = new pbc::RepeatedField<uint>();
+    /// <summary>
+    /// the replicas whose hosts hold their members' private values, as this replica's host knows
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public pbc::RepeatedField<uint> ValueHolders {
+      get { return valueHolders_; }
+    }
+
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public override bool Equals(object other) {
@@ -9347,6 +9363,7 @@ namespace HotStuff.ClientProtocol {
       if (HungName != other.HungName) return false;
       if (HungMember != other.HungMember) return false;
       if (HungHeight != other.HungHeight) return false;
+      if(!valueHolders_.Equals(other.valueHolders_)) return false;
       return Equals(_unknownFields, other._unknownFields);
     }
 
@@ -9407,6 +9424,7 @@ namespace HotStuff.ClientProtocol {
       if (HungName.Length != 0) hash ^= HungName.GetHashCode();
       if (HungMember.Length != 0) hash ^= HungMember.GetHashCode();
       if (HungHeight != 0UL) hash ^= HungHeight.GetHashCode();
+      hash ^= valueHolders_.GetHashCode();
       if (_unknownFields != null) {
         hash ^= _unknownFields.GetHashCode();
       }
@@ -9631,6 +9649,7 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(200, 4);
         output.WriteUInt64(HungHeight);
       }
+      valueHolders_.WriteTo(output, _repeated_valueHolders_codec);
       if (_unknownFields != null) {
         _unknownFields.WriteTo(output);
       }
@@ -9847,6 +9866,7 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(200, 4);
         output.WriteUInt64(HungHeight);
       }
+      valueHolders_.WriteTo(ref output, _repeated_valueHolders_codec);
       if (_unknownFields != null) {
         _unknownFields.WriteTo(ref output);
       }
@@ -10012,6 +10032,7 @@ namespace HotStuff.ClientProtocol {
       if (HungHeight != 0UL) {
         size += 2 + pb::CodedOutputStream.ComputeUInt64Size(HungHeight);
       }
+      size += valueHolders_.CalculateSize(_repeated_valueHolders_codec);
       if (_unknownFields != null) {
         size += _unknownFields.CalculateSize();
       }
@@ -10179,6 +10200,7 @@ namespace HotStuff.ClientProtocol {
       if (other.HungHeight != 0UL) {
         HungHeight = other.HungHeight;
       }
+      valueHolders_.Add(other.valueHolders_);
       _unknownFields = pb::UnknownFieldSet.MergeFrom(_unknownFields, other._unknownFields);
     }
 
@@ -10411,6 +10433,11 @@ namespace HotStuff.ClientProtocol {
             HungHeight = input.ReadUInt64();
             break;
           }
+          case 722:
+          case 720: {
+            valueHolders_.AddEntriesFrom(input, _repeated_valueHolders_codec);
+            break;
+          }
         }
       }
     #endif
@@ -10641,6 +10668,11 @@ namespace HotStuff.ClientProtocol {
           }
           case 584: {
             HungHeight = input.ReadUInt64();
+            break;
+          }
+          case 722:
+          case 720: {
+            valueHolders_.AddEntriesFrom(ref input, _repeated_valueHolders_codec);
             break;
           }
         }
@@ -12635,4 +12667,4 @@ namespace HotStuff.ClientProtocol {
 }
 
 #endregion Designer generated code
-// d4a659fd639190088258b363c17d6f779c3dfb898cbd8e6cedffd1408c904477 src/HotStuff.Client/ClientProtocol/proto/client.proto
+// 3dfa4e54b2dc324a0e62a580497e10deaf45695b25161ee5bd33a1531b2ec326 src/HotStuff.Client/ClientProtocol/proto/client.proto

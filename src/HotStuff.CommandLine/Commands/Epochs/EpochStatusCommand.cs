@@ -88,9 +88,11 @@ internal sealed class EpochStatusCommand : HostCommand
         if (report.Left.Count > 0)
         {
             var left = names.Labels(report.Left.Select(id => new ReplicaId(id)));
-            Terminal.Output.MarkupLineInterpolated(report.MayBeSwitchedOff
-                ? $"{left} may be switched off."
-                : (FormattableString)$"{left} must stay for now: the others may need blocks that only they have.");
+            var holders = names.Labels(report.LeftWithPrivateValues.Select(id => new ReplicaId(id)));
+            Terminal.Line(
+                report.MayBeSwitchedOff ? $"{left} may be switched off."
+                : report.LeftWithPrivateValues.Count > 0 ? $"{holders} must stay for now: private values are not handed over yet."
+                : $"{left} must stay for now: the others may need blocks that only they have.");
         }
 
         if (_current.Read(arguments).EpochFile is { } named && !ConfigurationFile.IsPipe(named) && NextEpoch.Load(named) is var draft
@@ -109,6 +111,8 @@ internal sealed class EpochStatusCommand : HostCommand
         // Validators with a checkpoint of this epoch can serve it without the former members.
         var independent = status.Replicas.Count(
             replica => replica is not null && replica.Checkpoint > status.Epochs?.End?.Statement.Height);
+        List<ReplicaId> left = [.. before?.Committee.Validators.Except(epoch.Committee.Validators) ?? []];
+        var holders = left.FindAll(id => status.Replicas.Count(one => one?.ValueHolders.Contains(id) is true) > epoch.Committee.MaxFaulty);
         return new EpochReport(
             epoch.Epoch.Number,
             epoch.Protocol,
@@ -117,8 +121,9 @@ internal sealed class EpochStatusCommand : HostCommand
             GenesisFile.Encode(epoch.Limits),
             [.. status.Located.Zip(status.Replicas, ReportOf)],
             [.. status.Observers.Select(observer => ReportOf(observer.Replica, observer.Status))],
-            [.. before?.Committee.Validators.Except(epoch.Committee.Validators).Select(id => id.Index) ?? []],
-            independent >= epoch.Committee.Quorum,
+            left.ConvertAll(id => id.Index),
+            holders.ConvertAll(id => id.Index),
+            independent >= epoch.Committee.Quorum && holders.Count == 0,
             [.. status.Followers.Select(follower => new FollowerReport(
                 follower.Replica.Replica.Index,
                 follower.Replica.Address.At(follower.Replica.Address.Ports.Client),
@@ -146,6 +151,7 @@ internal sealed class EpochStatusCommand : HostCommand
         IReadOnlyList<ReplicaReport> Replicas,
         IReadOnlyList<ReplicaReport> Observers,
         IReadOnlyList<int> Left,
+        IReadOnlyList<int> LeftWithPrivateValues,
         bool MayBeSwitchedOff,
         IReadOnlyList<FollowerReport> Followers,
         IReadOnlyList<PendingReport> Pending);

@@ -83,6 +83,7 @@ internal sealed class EpochPalette : ICommandPalette
         var joining = neighbours.Next?.Committee.Validators.Except(epoch.Committee.Validators).ToList() ?? [];
         // Once a quorum of this epoch has signed a snapshot, the epoch's replicas can serve that snapshot without the departed replicas.
         var areNeeded = status.Checkpoint <= neighbours.End;
+        var holders = neighbours.Left.Intersect(status.ValueHolders).ToList();
         var left = node.Owners.Labels(neighbours.Left);
         return CommandResult.Fields(
             new
@@ -97,10 +98,11 @@ internal sealed class EpochPalette : ICommandPalette
                 NewInNextEpoch = Names(joining),
                 Following = Names(joining.Intersect(links.Append(node.Self))),
                 Left = Names(neighbours.Left),
-                LeftMayBeSwitchedOff = neighbours.Left.Count == 0 ? (bool?)null : !areNeeded,
+                LeftMayBeSwitchedOff = neighbours.Left.Count == 0 ? (bool?)null : !areNeeded && holders.Count == 0,
                 Pending = neighbours.Next is { } next ? $"epoch {next.Epoch.Number}, digest {new NextEpoch(next, []).Digest}" : null,
             },
             neighbours.Left.Count == 0 ? null
+            : holders.Count > 0 ? $"{node.Owners.Labels(holders)} must stay for now: private values are not handed over yet"
             : areNeeded ? $"{left} must stay for now: the others may need blocks that only they have"
             : $"{left} may be switched off");
     }
