@@ -18,37 +18,52 @@ internal sealed class NodeFaults(NodeWorld world, PlannedFault fault)
 
     private static readonly (string Name, Timing Timing, Action<NodeFaults> Inject)[] Kinds =
     [
+        // Messages between replicas are lost, repeated or delayed, or those of one kind are lost.
         ("loss", Timing.Repeated, one => one.Lose()),
         ("duplication", Timing.Once, one => one.Duplicate()),
         ("reordering", Timing.Once, one => one.Reorder()),
         ("filter", Timing.Repeated, one => one.Filter()),
+        // Links are cut, also in one direction only, or connections break.
         ("partition", Timing.Repeated, one => one.Partition()),
         ("resets", Timing.Repeated, one => one.ResetConnections()),
+        // One replica dies, all lose their power, or one stops cleanly. A restart may try a build with a changed rule, which must stop.
         ("crash", Timing.Repeated, one => one.Crash()),
         ("blackout", Timing.Once, one => one.Blackout()),
         ("restart", Timing.Repeated, one => one.Restart()),
         (Absence, Timing.Once, one => one.StayAway()),
+        // A process is frozen or paused by its operator, or its disk or executor is slow.
         ("pause", Timing.Repeated, one => one.Pause()),
         ("stall", Timing.Repeated, one => one.Stall()),
+        // Writes fail, archives and snapshots are damaged, or a disk is replaced by a backup or an empty one.
         ("disk", Timing.Repeated, one => one.FailDisk()),
         ("corruption", Timing.Repeated, one => one.Corrupt()),
         ("restore", Timing.Once, one => one.Restore()),
+        // Clocks differ by seconds and drift, or jump by hours.
         (Clock, Timing.Repeated, one => one.SetClock()),
         ("jump", Timing.Once, one => one.JumpClocks()),
+        // A replica misbehaves in consensus, delays its proposals, lies to clients and to peers that fetch, or claims another's address.
         ("byzantine", Timing.Always, one => one.Misbehave()),
         ("slow", Timing.Once, one => one.LeadSlowly()),
         ("liars", Timing.Always, one => one.Lie()),
         ("moves", Timing.Once, one => one.ClaimAddress()),
+        // A hostile client floods, signs conflicting batches, sends garbage or never reads. An honest client freezes.
         ("clients", Timing.Once, one => one.Attack()),
         ("readers", Timing.Repeated, one => one.StallReader()),
+        // An epoch changes the configuration, or activates new rules, perhaps first without a quorum.
         ("reconfigure", Timing.Repeated, one => one.Reconfigure()),
         ("upgrade", Timing.Once, one => one.Events.Enqueue(LifeEvent.Upgrade)),
+        // All machines lose their unsynced writes, and the members restore the chain from their data directories.
         (Salvage, Timing.Once, one => one.Events.EnqueueWithWork([LifeEvent.Salvage])),
+        // A backup seeds a replica. Or all disks are lost, and the members restore from any copies, perhaps twice or to an earlier height.
         ("backup", Timing.Once, one => one.BackUp()),
         (Disaster, Timing.Once, one => one.Events.EnqueueWithWork([LifeEvent.Disaster])),
+        // Observers join, are promoted or removed, crash or are hostile.
         ("observers", Timing.Once, one => one.Events.Enqueue(LifeEvent.Observers)),
+        // A liar confirms the outdated answers of an honest replica that hears nothing from its peers.
         ("stale", Timing.Always, one => one.ConfirmStale()),
+        // Several events, such as key rotations and restores, happen in any order.
         (LifeCycle, Timing.Once, one => one.RunLifeCycle()),
+        // A hostile member uses its old disks, its retired keys, the approvals of a cancelled restore and harmful drafts.
         (Member, Timing.Always, one => one.TurnHostile()),
     ];
 

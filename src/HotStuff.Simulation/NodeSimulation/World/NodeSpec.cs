@@ -51,30 +51,3 @@ internal sealed record NodeViolation(string Check, string What, TimeSpan At, Exc
 {
     public override string ToString() => $"{Check}: {What}";
 }
-
-/// <summary>The names of the checks, which docs/internals/testing.md explains.</summary>
-internal static class Checks
-{
-    public const string OneChain = nameof(OneChain);
-    public const string OneHistory = nameof(OneHistory);
-    public const string EqualStates = nameof(EqualStates);
-    public const string NoFalseEvidence = nameof(NoFalseEvidence);
-    public const string NeverStops = nameof(NeverStops);
-    public const string Recovers = nameof(Recovers);
-    public const string KeepsPace = nameof(KeepsPace);
-    public const string Linearizable = nameof(Linearizable);
-    public const string MayHaveRun = nameof(MayHaveRun);
-    public const string RunsOnce = nameof(RunsOnce);
-    public const string TimerFiresOnce = nameof(TimerFiresOnce);
-    public const string ChangesInOrder = nameof(ChangesInOrder);
-    public const string ProofsAreTrue = nameof(ProofsAreTrue);
-    public const string Rights = nameof(Rights);
-    public const string ShownTruly = nameof(ShownTruly);
-    public const string Restores = nameof(Restores);
-    public const string Auditable = nameof(Auditable);
-    public const string OnlyObserves = nameof(OnlyObserves);
-    public const string CutOff = nameof(CutOff);
-    public const string Bounded = nameof(Bounded);
-    public const string Invariant = nameof(Invariant);
-    public const string Replayable = nameof(Replayable);
-}
