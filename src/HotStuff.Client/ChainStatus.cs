@@ -43,6 +43,9 @@ internal sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyLi
     /// <summary>Why validators are not connected, where that is known. Only for display.</summary>
     internal IReadOnlyDictionary<ReplicaId, LinkFailure?> LinkFailures { get; init; } = ReadOnlyDictionary<ReplicaId, LinkFailure?>.Empty;
 
+    /// <summary>The validators that say that they are in another history than <see cref="Epochs"/>. Only for display.</summary>
+    internal IReadOnlyList<ReplicaId> InOtherHistory { get; init; } = [];
+
     /// <summary>The observers, if <see cref="ClientOptions.AsksObservers"/> is set. Their statuses are only for display.</summary>
     internal IReadOnlyList<Follower> Observers { get; init; } = [];
 

@@ -176,6 +176,11 @@ public sealed class HotStuffClient : IHotStuffClient
                 IsWitnessed = WitnessedEpochs.WitnessesOf(replicas, connection.Epochs) >= replicas.Committee.OneHonest,
                 IsQuorumAbsent = SlowReplicas.IsQuorumAbsent(replicas),
                 LinkFailures = replicas.All.Where(link => !link.IsUp).ToDictionary(link => link.Replica, link => link.LastFailure),
+                InOtherHistory =
+                [
+                    .. replicas.All.Where(link => replicas.IsInOtherHistory(link) || link.Claim.ForkWith(connection.Epochs) is not null)
+                        .Select(link => link.Replica),
+                ],
                 Advice = connection.Advice,
                 WhyOutdated = connection.WhyOutdated(replicas),
                 Followers = next is null ? [] :

@@ -22,6 +22,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 {
     private readonly NodeSettings _settings;
     private readonly OpenedNode _opened;
+    private readonly IStateMachine _stateMachine;
     private readonly NodeShutdown _shutdown;
     private readonly NodeActors _actors;
     private readonly ClientPort _clientPort;
@@ -30,9 +31,10 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
     private readonly EpochOperations _epochOperations;
     private volatile bool _paused;
 
-    private ReplicaNode(NodeSettings settings, Genesis genesis, OpenedNode opened, IReadOnlyList<string>? loggers)
+    private ReplicaNode(NodeSettings settings, Genesis genesis, OpenedNode opened, IStateMachine machine, IReadOnlyList<string>? loggers)
     {
         _settings = settings;
+        _stateMachine = machine;
         Genesis = genesis;
         _opened = opened;
         _shutdown = new NodeShutdown(opened.Signer, opened.Runtime);
@@ -96,6 +98,11 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
     OwnerNames IOperatedNode.Owners => NodeOwners.Of(_opened.System);
 
     string? IOperatedNode.SignerProblem => _opened.Signer?.Problem;
+
+    bool IOperatedNode.WouldMoveToDisk =>
+        !_settings.State.IsOnDisk && NodeStartup.PlaceState(_settings, _opened.Epochs.Now, _stateMachine).State.IsOnDisk;
+
+    GatewayHealth IOperatedNode.Gateway { get; } = new();
 
     string? IOperatedNode.DataDirectory => _settings.Durability == Durability.Memory ? null : _settings.DataDirectory;
 
@@ -162,10 +169,6 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         }
     }
 
-    /// <summary>Whether the next start would move the state to disk, because the chain has got a response quota since this one.</summary>
-    internal bool WouldMoveToDisk(IStateMachine machine) =>
-        !_settings.State.IsOnDisk && NodeStartup.PlaceState(_settings, _opened.Epochs.Now, machine).State.IsOnDisk;
-
     /// <summary>Lets a host check this replica's ports, as given by the stored epoch, before the replica contacts its peers.</summary>
     /// <remarks>The node is not in the management cluster before <see cref="JoinOps"/>.</remarks>
     internal static async Task<ReplicaNode> StartCheckedAsync(
@@ -181,10 +184,11 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         CancellationToken cancellation)
     {
         var opened = await NodeStartup.OpenAsync(environment, settings, genesis, signer, stateMachine, loggers, wrap, check, cancellation);
-        var node = new ReplicaNode(NodeStartup.PlaceState(settings, opened.Epochs.Now, stateMachine), genesis, opened, loggers);
+        var placed = NodeStartup.PlaceState(settings, opened.Epochs.Now, stateMachine);
+        var node = new ReplicaNode(placed, genesis, opened, stateMachine, loggers);
         try
         {
-            await node.StartPartsAsync(stateMachine, misbehave, cancellation);
+            await node.StartPartsAsync(misbehave, cancellation);
             return node;
         }
         catch
@@ -259,19 +263,19 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
     /// <summary>Marks the status as stopping, while the services above the node shut down first.</summary>
     internal void AnnounceShutdown() => _shutdown.Announce();
 
-    private async Task StartPartsAsync(IStateMachine stateMachine, Func<Replica, EffectFilter>? misbehave, CancellationToken cancellation)
+    private async Task StartPartsAsync(Func<Replica, EffectFilter>? misbehave, CancellationToken cancellation)
     {
         var background = new BackgroundTasks(_opened.Runtime);
         try
         {
-            _actors.Start(stateMachine, misbehave, inquiry => _status.DescribeToClient(this, inquiry), _shutdown.Begin);
+            _actors.Start(_stateMachine, misbehave, inquiry => _status.DescribeToClient(this, inquiry), _shutdown.Begin);
             var discovery = new PeerDiscovery(_settings, _opened, _actors.Consensus);
             await _clientPort.OpenAsync(_actors, _epochOperations, _shutdown.Begin, cancellation);
             background.Start(stopping => discovery.RunAsync(PeersAsync, stopping));
             background.Start(stopping => _epochOperations.ExpireDraftsAsync(_actors.Consensus, stopping));
             background.Start(stopping => NodeMemory.KeepAsync(_settings, Genesis, _opened.Epochs, stopping));
             var time = _opened.Runtime.Time;
-            background.Start(new ReadinessLog(new NodeObserver(this, time), Log, time).RunAsync);
+            background.Start(new HealthLog(new NodeObserver(this, time), Log, time).RunAsync);
         }
         finally
         {

@@ -139,9 +139,6 @@ internal sealed record ProtocolStatus(
     /// <summary>View that a QC must exceed before voting resumes; otherwise null.</summary>
     public View? Floor { get; init; }
 
-    /// <summary>Set by the node while f+1 validators are in another history.</summary>
-    internal string? Dispute { get; init; }
-
     /// <summary>
     /// Whether a block with commands has lost its view, and the replica no longer waits for it. A Byzantine leader may hold its QC, and
     /// could have it committed with its old time until a later block is committed. Always false in typed format 1.

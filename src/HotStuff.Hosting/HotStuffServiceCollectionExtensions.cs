@@ -149,14 +149,14 @@ public static class HotStuffServiceCollectionExtensions
         if (services.Any(service => service.ServiceType == typeof(HostedGrant)))
             return;
         services.AddSingleton<HostedGrant>().AddHostedService(provider => provider.GetRequiredService<HostedGrant>());
-        services.AddSingleton<ClientHealthCheck>();
-        AddCheck<HostedGrant>("hotstuff-grant");
-        AddCheck<ClientHealthCheck>("hotstuff-connections");
+        services.AddSingleton<ClientHealth>();
+        AddCheck("hotstuff-grant", client => new(ReplicaCondition.ClientDenied, client.WhyDeniedAsync));
+        AddCheck("hotstuff-connections", client => new(ReplicaCondition.ClientCutOff, client.WhyCutOffAsync));
 
         // Mapping an endpoint reads these options. That must not create the client, because an offline run has no genesis file.
-        void AddCheck<T>(string name)
-            where T : IHealthCheck => services.AddOptions<HealthCheckServiceOptions>().Configure(health => health.Registrations.Add(
-            new HealthCheckRegistration(name, provider => provider.GetRequiredService<T>(), HealthStatus.Unhealthy, ["ready"])));
+        void AddCheck(string name, Func<ClientHealth, ClientHealthCheck> create) =>
+            services.AddOptions<HealthCheckServiceOptions>().Configure(health => health.Registrations.Add(new HealthCheckRegistration(
+                name, provider => create(provider.GetRequiredService<ClientHealth>()), HealthStatus.Unhealthy, ["ready"])));
     }
 
     private static void AddConfiguration(IServiceCollection services)

@@ -340,8 +340,8 @@ public sealed class TestCluster : IAsyncDisposable
     {
         foreach (var (index, service) in Running)
         {
-            if ((await service.LookAsync()).Readiness is { IsReady: false } readiness)
-                return $"r{index} is not ready: {readiness.Reason}";
+            if ((await service.CheckAsync()).FirstOrDefault(finding => finding.PreventsWork) is { } problem)
+                return $"r{index} is not ready: {problem.Text}";
         }
 
         return null;

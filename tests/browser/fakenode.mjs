@@ -7,6 +7,12 @@ const TYPES = { '.html': 'text/html; charset=utf-8', '.js': 'text/javascript', '
 const FILES = new URL('../../src/HotStuff.Hosting/Web/Page/', import.meta.url);
 const TICK = 100;
 const MOST = 64;
+const DISCONNECTED = { code: 'disconnected', text: 'not connected', nextStep: 'ask its member', failsReadiness: true };
+const VERDICTS = {
+  healthy: { headline: 'Healthy', commits: true, text: 'commands commit, and the chain tolerates 1 more fault', nextStep: null },
+  degraded: { headline: 'Degraded', commits: true, text: 'commands commit, but one more fault can halt the chain', nextStep: 'tell the members' },
+  noQuorum: { headline: 'Halted', commits: false, text: 'commands do not commit, because too few replicas are ready', nextStep: 'see the manual' },
+};
 const TIMEOUT = 500;
 const RARE = new Set(['timedOut', 'complained', 'complaintHeard', 'gaveUp', 'viewChanged', 'started', 'accused']);
 
@@ -164,11 +170,14 @@ export class FakeNode {
     const spare = this.replicas.filter(({ isUp }) => isUp).length - this.#quorum;
     const verdict = spare < 0 ? 'noQuorum' : this.replicas.every(({ isUp }) => isUp) ? 'healthy' : 'degraded';
     return {
-      id: 0, view: replica.view, leader: replica.leader, height: replica.committed, committed: replica.committed, lockedView: replica.locked, highQcView: replica.view - 1, peers: 3, pending: 0,
+      id: 0, name: 'r0', view: replica.view, leader: replica.leader, height: replica.committed, committed: replica.committed, lockedView: replica.locked, highQcView: replica.view - 1, peers: 3, pending: 0,
       timeouts: replica.timeouts, commands: replica.commands, blocks: replica.blocks, version: '0.1.0', uptimeS: 83, cpuS: 4.2, rssMb: 91, checkpoint: 1000, oldest: 500, evidence: 1, paused: false,
       ready: true, members: this.replicas.filter(() => this.isMember).map(({ id, isUp }) => `akka.tcp://ops@127.0.0.1:405${3 + id} | [replica, r${id}] | up | ${isUp ? 'reachable' : 'unreachable'} | 0.1.0`), refusals: { stale: 12, conflictingProposal: 1 },
       epoch: this.epoch, rulesVersion: 2, latestRulesVersion: 3, service: { name: 'Ledger', requests: { Pay: { ok: 1200, refused: 3, tooLate: 1 } } },
-      health: { verdict, tolerates: Math.max(0, spare), problem: null, replicas: this.replicas.map(({ id, isUp }) => ({ id, state: isUp ? 'working' : 'disconnected', silentS: isUp ? 0 : 75 })) },
+      health: {
+        verdict, ...VERDICTS[verdict], tolerates: Math.max(0, spare), problem: null, findings: [],
+        replicas: this.replicas.map(({ id, isUp }) => ({ id, name: `r${id}`, state: isUp ? 'working' : 'disconnected', silentS: isUp ? 0 : 75, slow: false, findings: isUp ? [] : [DISCONNECTED] })),
+      },
     };
   }
 

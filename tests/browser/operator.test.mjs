@@ -24,15 +24,15 @@ async function watch(settings, body) {
 
 test('the top of the page follows the health of the cluster, and withdraws its verdict when the node is gone', { skip }, async () => {
   await watch({}, async (page, node) => {
-    await says(page, '#health', /Healthy\s+All 4 replicas are working. The cluster tolerates 1 more fault/);
+    await says(page, '#health', /Healthy\s+Commands commit, and the chain tolerates 1 more fault/);
     await says(page, '#rules', /^2 \(3 installed\)$/);
     await says(page, '#what', /chain settlement$/);
     await says(page, '#requests', /Pay1,2003001 tooLate/);
     node.kill(3);
-    await says(page, '#health', /Degraded\s+One more fault halts the cluster. r3 is not connected/);
+    await says(page, '#health', /Degraded\s+Commands commit, but one more fault can halt the chain; tell the members. r3: not connected; ask its member/);
     await says(page, '#tolerates', /^0 of 1$/);
     node.kill(2);
-    await says(page, '#health', /Halted\s+A commit needs 3 working replicas, and r0 sees 2. r2 and r3 are not connected/);
+    await says(page, '#health', /Halted\s+Commands do not commit, because too few replicas are ready; see the manual. r2 and r3: not connected/);
     node.epoch = 1;
     // A new epoch reloads the page, which needs the node.
     await page.waitForEvent('load');

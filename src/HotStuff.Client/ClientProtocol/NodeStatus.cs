@@ -46,8 +46,11 @@ public sealed record NodeStatus
     /// <summary>Whether the replica is about to stop. It keeps responding until then.</summary>
     public bool IsStopping { get; init; }
 
-    /// <summary>What the replica tells clients about its readiness.</summary>
-    internal ReplicaCondition Condition { get; init; } = ReplicaCondition.Ready;
+    /// <summary>Why the replica says that it is not ready. Only clients get these.</summary>
+    internal ImmutableArray<Finding> Findings { get; init; } = [];
+
+    /// <summary>The validators against which the replica has evidence of this epoch.</summary>
+    internal ImmutableArray<ReplicaId> Equivocators { get; init; } = [];
 
     /// <summary>The request from which the state machine does not return, if any.</summary>
     internal StateMachine.NamedRequest? Hung { get; init; }
@@ -140,6 +143,8 @@ public sealed record NodeStatus
 
     /// <summary>Resource usage.</summary>
     internal NodeResources Resources { get; init; } = new();
+
+    internal bool Has(ReplicaCondition code) => Findings.Any(finding => finding.Code == code);
 }
 
 /// <summary>A node's resource usage since process start. CPU, memory and GC metrics cover the whole process.</summary>

@@ -51,18 +51,6 @@ internal sealed class ReplicaEpochs(
         Expected = Expected,
     };
 
-    /// <summary>What the operator must do if f+1 validators are in another history; otherwise null.</summary>
-    public string? DisputeWith(PeersSnapshot peers)
-    {
-        var committee = factory.Known.Chain.Latest.Committee;
-        var others = committee.Validators.Where(peer => peers.Find(peer) is { IsPresent: true, IsForeign: true }).ToList();
-        return others.Count < committee.OneHonest
-            ? null
-            : $"{string.Join(", ", others.Select(peer => Owners().Label(peer)))} are in another history: "
-                + "if the members confirm that theirs is the true one, move this node's data directory away, "
-                + "or put the old one back after a cancelled restore";
-    }
-
     /// <summary>Whether a snapshot is of a later epoch, and was confirmed with all that is known about that epoch's end.</summary>
     public bool MayEnterAt(ReplicaEvent.CheckpointFetched fetched) => fetched.Root.Value.Epoch is var epoch && epoch > _current
         && (factory.Known.Chain.History.EndOf(epoch) is not { } end || end.Closing == fetched.Head);

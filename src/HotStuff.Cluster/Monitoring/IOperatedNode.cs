@@ -47,6 +47,11 @@ internal interface IOperatedNode : IManagedNode
     /// <summary>Why the replica waits for its signer process, in one line; null if it is not waiting or has no signer process.</summary>
     string? SignerProblem { get; }
 
+    /// <summary>Whether the next start would move the state to disk, because the chain has got a response quota since this one.</summary>
+    bool WouldMoveToDisk { get; }
+
+    GatewayHealth Gateway { get; }
+
     /// <summary>Null for an in-memory store.</summary>
     string? DataDirectory { get; }
 
@@ -120,10 +125,14 @@ internal sealed record NodeReport(NodeStatus Status, Holdings? Holdings)
     /// <summary>How long commands have waited without a commit; null while view changes could explain the wait.</summary>
     internal TimeSpan? Stalled { get; init; }
 
-    /// <summary>Whether each connected, authenticated peer is working or silent.</summary>
-    internal IReadOnlyDictionary<ReplicaId, ValidatorState> Peers { get; init; } = ReadOnlyDictionary<ReplicaId, ValidatorState>.Empty;
+    /// <summary>The peers that are connected, authenticated, and in this node's history.</summary>
+    internal IReadOnlySet<ReplicaId> Connected { get; init; } = ReadOnlySet<ReplicaId>.Empty;
 
-    internal bool Hears(ReplicaId peer) => Peers.TryGetValue(peer, out var state) && state == ValidatorState.Working;
+    /// <summary>Those of the <see cref="Connected"/> peers that send protocol messages.</summary>
+    internal IReadOnlySet<ReplicaId> Heard { get; init; } = ReadOnlySet<ReplicaId>.Empty;
+
+    /// <summary>The peers that are present, but in another history.</summary>
+    internal IReadOnlySet<ReplicaId> Foreign { get; init; } = ReadOnlySet<ReplicaId>.Empty;
 
     /// <summary>The time since each peer's last protocol message, if it has sent one.</summary>
     internal IReadOnlyDictionary<ReplicaId, TimeSpan> Silences { get; init; } = ReadOnlyDictionary<ReplicaId, TimeSpan>.Empty;

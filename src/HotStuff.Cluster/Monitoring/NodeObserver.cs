@@ -46,12 +46,18 @@ internal sealed class NodeObserver(IOperatedNode node, TimeProvider time)
         }
     }
 
-    public async Task<(NodeReport? Report, Readiness Readiness)> LookAsync()
+    /// <summary>The node's health, with the last findings about its HTTP gateway.</summary>
+    public async Task<NodeHealth> LookAsync() =>
+        NodeHealth.Of(node, node.ConsensusSystem.WhenTerminated.IsCompleted ? null : await ReportAsync());
+
+    /// <summary>The same, but checks the gateway first. That can take seconds, and would only confirm a problem of the replica.</summary>
+    public async Task<NodeHealth> CheckAsync()
     {
-        if (node.ConsensusSystem.WhenTerminated.IsCompleted)
-            return (null, new Readiness($"the node has stopped"));
-        var report = await ReportAsync();
-        return (report, Readiness.Of(node, report));
+        var health = await LookAsync();
+        if (!health.IsWorking)
+            return health;
+        await node.Gateway.CheckAsync();
+        return NodeHealth.Of(node, health.Report);
     }
 
     private async Task<NodeReport?> AskAsync()

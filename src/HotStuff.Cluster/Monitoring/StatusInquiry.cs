@@ -49,9 +49,9 @@ internal sealed record StatusInquiry(object Asker, long Id, bool WithDigest, boo
 
     internal ImmutableArray<ReplicaId> SlowValidators { get; init; } = [];
 
-    internal StatusInquiry About(Replica replica, PeersSnapshot peers, string? dispute = null) => this with
+    internal StatusInquiry About(Replica replica, PeersSnapshot peers) => this with
     {
-        Replica = replica.Status with { Dispute = dispute },
+        Replica = replica.Status,
         HighestCertified = replica.HighestCertified,
         Holdings = replica.Holdings,
         SlowValidators = replica.SlowValidators,

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using HotStuff.Client;
 using HotStuff.Cluster.Gateway;
@@ -48,11 +49,7 @@ internal sealed class StatusReporter(
     }
 
     /// <summary>Completes a client's inquiry that the actors have answered.</summary>
-    public NodeStatus DescribeToClient(IOperatedNode node, StatusInquiry inquiry)
-    {
-        var report = ReportOf(inquiry);
-        return report.Status with { Condition = Readiness.ConditionOf(node, report) };
-    }
+    public NodeStatus DescribeToClient(IOperatedNode node, StatusInquiry inquiry) => NodeHealth.Of(node, ReportOf(inquiry)).ToStatus();
 
     /// <summary>The newest pieces of each culprit and kind in turn, so that one culprit cannot push out the others.</summary>
     internal static IEnumerable<Evidence> SampleOf(IEnumerable<Evidence> oldestFirst) => oldestFirst.Reverse()
@@ -62,15 +59,22 @@ internal sealed class StatusReporter(
         .Take(NodeStatus.MaxEvidence)
         .Select(ranked => ranked.Item);
 
+    internal static ImmutableArray<ReplicaId> CulpritsIn(Epoch epoch, IEnumerable<Evidence> evidence) =>
+        [.. evidence.Where(piece => piece.Epoch == epoch).Select(piece => piece.Culprit).Distinct()];
+
     private NodeReport ReportOf(StatusInquiry inquiry)
     {
+        var (links, time) = (inquiry.Peers.Links.ToList(), opened.Runtime.Time);
+        var connected = links.Where(IsReached).Select(link => link.Address.Replica).ToHashSet();
         var report = new NodeReport(Describe(inquiry), inquiry.Holdings)
         {
             Protocol = inquiry.Replica,
-            Peers = StatesOf(inquiry.Peers),
+            Connected = connected,
+            Heard = connected.Where(peer => !actors.Counters.Peers.IsSilent(peer, links.Count, time)).ToHashSet(),
+            Foreign = links.Where(link => link is { IsPresent: true, IsForeign: true }).Select(link => link.Address.Replica).ToHashSet(),
             Busy = inquiry.Busy,
             Storage = inquiry.Storage,
-            HistoryUsage = actors.Accounts.History.Ledger?.Usage(opened.Runtime.Time.GetUtcNow()),
+            HistoryUsage = actors.Accounts.History.Ledger?.Usage(time.GetUtcNow()),
             Responses = inquiry.Responses,
         };
         var bound = CommitWatch.Bound(opened.Epochs.Now.Current.Committee, settings.Pacemaker);
@@ -126,6 +130,7 @@ internal sealed class StatusReporter(
             BlocksFetched = actors.Counters.BlocksFetched,
             SnapshotsFetched = actors.Counters.SnapshotsFetched,
             EvidenceCount = evidence.Count,
+            Equivocators = CulpritsIn(committee.Epoch, evidence),
             Resources = Resources(usage),
             Evidence = inquiry.WithEvidence
                 ? [.. SampleOf(evidence).Select(piece => (ReadOnlyMemory<byte>)EvidenceCodec.Encode(genesis.ChainId, piece))]
@@ -137,14 +142,6 @@ internal sealed class StatusReporter(
     {
         using var bound = new Deadline(AnswerBound, opened.Runtime.Time, cancellation);
         return await actors.Gateway.Ask<StatusInquiry>(new StatusInquiry(this, 0, withDigest), bound.Token);
-    }
-
-    private Dictionary<ReplicaId, ValidatorState> StatesOf(PeersSnapshot peers)
-    {
-        var count = peers.Links.Count();
-        return peers.Links.Where(IsReached).Select(link => link.Address.Replica).ToDictionary(
-            peer => peer,
-            peer => actors.Counters.Peers.IsSilent(peer, count, opened.Runtime.Time) ? ValidatorState.Silent : ValidatorState.Working);
     }
 
     // A peer can authenticate over its own connection while ours to it is down.

@@ -32,7 +32,7 @@ internal sealed class NodeWatch(Action<string> failed) : UntypedActor
                 break;
             // Only errors of the node's few own actors are kept, so the dictionary stays bounded.
             case Error error when error.LogSource.Contains("/user/", StringComparison.Ordinal):
-                _errors[error.LogSource] = FirstLine(error.Cause is { } cause ? Explain(cause) : error.ToString());
+                _errors[error.LogSource] = FirstLine(error.Cause is { } cause ? Explain(cause) : $"{error.Message}");
                 break;
             case Error:
                 break;

@@ -31,12 +31,13 @@ internal sealed class StatusCommand : HostCommand
         CommonOptions.RequireWritable(arguments, _json);
         var health = await AskAsync(_current.Read(arguments), cancellationToken);
         var chain = health.Chain;
-        var report = chain.Located.Zip(chain.Replicas, (validator, answer) => Report(validator, answer, health, isObserver: false))
-            .Concat(chain.Observers.Select(observer => Report(observer.Replica, observer.Status, health, isObserver: true)))
+        var report = chain.Located.Zip(chain.Replicas, (validator, status) => (Node: validator, Status: status))
+            .Concat(chain.Observers.Select(observer => (Node: observer.Replica, observer.Status)))
+            .Select(one => Report(one.Node, one.Status, health.FindingsOf(one.Node.Replica, one.Status), health))
             .ToArray();
         await JsonReport.WriteAsync(arguments.GetValue(_json), report, cancellationToken);
-        Terminal.Lines(health.Lines());
-        Terminal.Output.Write(StatusTable.Of(chain.Located, chain.Replicas, health.Names, chain.Observers));
+        Terminal.Lines(health.Lines().Select(Printable.Of));
+        Terminal.Output.Write(StatusTable.Of(chain.Located, chain.Replicas, health.Names, chain.Observers, chain.InOtherHistory));
         if (health.Failure() is { } failure)
             throw new ProblemException(chain.Advice is null ? failure : $"{failure}; {chain.Advice}");
         AdviseUpdate(arguments, chain.Configuration.Limits);
@@ -86,10 +87,10 @@ internal sealed class StatusCommand : HostCommand
     }
 
     /// <summary>One replica in the output of <c>--json</c>. The values are null if the replica does not respond.</summary>
-    private static object Report(Validator validator, NodeStatus? status, ChainHealth health, bool isObserver) => new
+    private static object Report(Validator node, NodeStatus? status, IReadOnlyList<Finding> findings, ChainHealth health) => new
     {
-        Id = validator.Replica.Index,
-        Address = validator.Address.At(validator.Address.Ports.Client),
+        Id = node.Replica.Index,
+        Address = node.Address.At(node.Address.Ports.Client),
         Reachable = status is not null,
         View = status?.View.Number,
         Leader = status?.Leader.Index,
@@ -103,12 +104,15 @@ internal sealed class StatusCommand : HostCommand
         DivergedAt = status?.DivergedAt?.Number,
         status?.Version,
         Rules = status?.RulesVersion,
-        Observer = isObserver,
-        Member = health.Names.Of(validator.Replica),
-        Condition = JsonNamingPolicy.SnakeCaseLower.ConvertName(health.Observe(status).ToString()),
+        Observer = !health.Chain.Configuration.Committee.Contains(node.Replica),
+        Member = health.Names.Of(node.Replica),
+        Condition = NameOf(findings.FirstOrDefault(finding => finding.FailsReadiness)?.Code ?? ReplicaCondition.Ready),
+        Findings = findings.Select(one => new { Code = NameOf(one.Code), one.Text, one.NextStep, one.FailsReadiness }),
         HungRequest = status?.Hung?.ToString(),
-        Slow = !isObserver && health.IsSlow(validator.Replica),
+        Slow = findings.Any(finding => finding.Code == ReplicaCondition.Slow),
         // The file is an array, which has no other place for it.
-        Verdict = JsonNamingPolicy.SnakeCaseLower.ConvertName(health.Verdict.ToString()),
+        Verdict = NameOf(health.Verdict.Headline),
     };
+
+    private static string NameOf(object word) => JsonNamingPolicy.SnakeCaseLower.ConvertName($"{word}");
 }

@@ -19,11 +19,15 @@ internal static class StatusTable
     }
 
     public static FoldedTable Of(
-        IReadOnlyList<Validator> validators, IReadOnlyList<NodeStatus?> answers, OwnerNames names, params IReadOnlyList<Follower> observers)
+        IReadOnlyList<Validator> validators,
+        IReadOnlyList<NodeStatus?> answers,
+        OwnerNames names,
+        IReadOnlyList<Follower>? observers = null,
+        IReadOnlyList<ReplicaId>? inOtherHistory = null)
     {
         var table = new FoldedTable(Columns);
         var rows = validators.Zip(answers, (validator, answer) => (names.Label(validator.Replica), validator, answer))
-            .Concat(observers.Select(one => ($"{names.Label(one.Replica.Replica)} (observer)", one.Replica, one.Status)));
+            .Concat((observers ?? []).Select(one => ($"{names.Label(one.Replica.Replica)} (observer)", one.Replica, one.Status)));
         foreach (var (name, validator, answer) in rows)
         {
             var address = Markup.Escape(Printable.Of(validator.Address.At(validator.Address.Ports.Client)));
@@ -44,7 +48,8 @@ internal static class StatusTable
             }
             else
             {
-                table.AddRow(name, address, "[red]unreachable[/]");
+                var why = inOtherHistory?.Contains(validator.Replica) == true ? "another history" : "unreachable";
+                table.AddRow(name, address, $"[red]{why}[/]");
             }
         }
 

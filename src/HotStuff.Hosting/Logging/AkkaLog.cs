@@ -1,6 +1,5 @@
 using System.Collections;
 using Akka.Event;
-using HotStuff.Crypto;
 using Microsoft.Extensions.Logging;
 using LogLevel = Microsoft.Extensions.Logging.LogLevel;
 
@@ -17,8 +16,7 @@ internal static class AkkaLog
     {
         var logger = loggers.CreateLogger(CategoryOf(entry.LogClass));
         var level = LevelOf(entry.LogLevel());
-        // Omit the exception of a configuration problem, because the text already says what the operator must fix.
-        var cause = entry.Cause is ConfigurationProblemException ? null : LoggedException.Of(entry.Cause);
+        var cause = LoggedException.Of(entry.Cause);
         if (logger.IsEnabled(level))
             logger.Log(level, default, new Entry(entry, PlainText.Of(text)), cause, static (entry, _) => entry.ToString());
     });

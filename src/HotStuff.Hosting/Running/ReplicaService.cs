@@ -52,19 +52,15 @@ internal sealed class ReplicaService(
     /// <summary>The latest version of the state machine's rules; 0 before startup.</summary>
     public int LatestVersion { get; private set; }
 
+    public bool IsRunning => noReplica is not null || (_observer is not null && _replica is { Node.WhenStopped.IsCompleted: false });
+
     /// <summary>A recent report; null if the replica is not running or does not answer.</summary>
     public async Task<NodeReport?> ReportAsync() => _observer is { } observer ? await observer.ReportAsync() : null;
 
-    public async Task<(bool IsRunning, Readiness Readiness)> LookAsync()
-    {
-        if (_observer is { } observer && _replica is { Node.WhenStopped: var stopped })
-        {
-            var (_, readiness) = await observer.LookAsync();
-            return (!stopped.IsCompleted, readiness);
-        }
-
-        return noReplica is null ? (false, new Readiness($"the replica is not running")) : (true, Readiness.Ready);
-    }
+    /// <summary>The replica's findings. A host that needs no replica has none.</summary>
+    public async Task<IReadOnlyList<Finding>> CheckAsync() => noReplica is not null ? []
+        : IsRunning && _observer is { } observer ? (await observer.CheckAsync()).Findings
+        : [new(ReplicaCondition.NotRunning)];
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {

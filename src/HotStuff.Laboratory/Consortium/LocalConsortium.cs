@@ -36,7 +36,7 @@ internal sealed class LocalConsortium : IDisposable
     {
         var (polling, committee) = (new Polling(bound, cancellationToken), Genesis.Committee);
         await WaitForHostsAsync(polling);
-        await Readiness.WaitAsync(
+        await ClusterStart.WaitAsync(
             Genesis, [.. committee.Validators], id => Owners[id.Index].Check(), bound, cancellationToken, committee.MaxFaulty);
         // A program that was still stopping has been started again meanwhile.
         await WaitForHostsAsync(polling);

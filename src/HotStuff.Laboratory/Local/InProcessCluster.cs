@@ -43,7 +43,7 @@ internal sealed class InProcessCluster : IReplicaCluster
             _nodes[id] = await ReplicaNode.StartAsync(settings, Genesis, signer, new KeyValueStore(), cancellation: cancellationToken);
         }
 
-        await Readiness.WaitAsync(Genesis, members, Problem, Readiness.BoundFor(members.Count), cancellationToken);
+        await ClusterStart.WaitAsync(Genesis, members, Problem, ClusterStart.BoundFor(members.Count), cancellationToken);
     }
 
     public bool IsRunning(ReplicaId id) => _nodes.TryGetValue(id, out var node) && !node.WhenStopped.IsCompleted;

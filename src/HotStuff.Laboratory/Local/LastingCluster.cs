@@ -57,7 +57,8 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
         foreach (var id in committee.Validators)
             Check(id);
         do
-            Latest = await Readiness.WaitAsync(genesis, [.. committee.Validators], Late, 2 * bound, cancellationToken, committee.MaxFaulty);
+            Latest = await ClusterStart.WaitAsync(
+                genesis, [.. committee.Validators], Late, 2 * bound, cancellationToken, committee.MaxFaulty);
         while (committee.Validators.Any(id => IsExpected(id) && IsStopped(id)));
 
         foreach (var id in _broken.Keys.Where(IsStopped))
@@ -67,7 +68,7 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
             await Pages.WaitAsync(directory, running, Check, bound, cancellationToken);
         foreach (var id in committee.Validators.Where(id => Processes[id.Index].IsNew && IsExpected(id)))
         {
-            await Readiness.WaitForCommandsAsync(
+            await ClusterStart.WaitForCommandsAsync(
                 directory.NodeSettings(id).Commands, Replicas[id.Index].Address.Ports, bound, cancellationToken);
         }
 

@@ -56,7 +56,7 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
     {
         foreach (var id in members)
             Start(id);
-        await Readiness.WaitAsync(Genesis, members, Problem, Readiness.BoundFor(members.Count), cancellationToken);
+        await ClusterStart.WaitAsync(Genesis, members, Problem, ClusterStart.BoundFor(members.Count), cancellationToken);
     }
 
     /// <summary>Starts a stopped replica with extra <c>node</c> arguments, without waiting.</summary>

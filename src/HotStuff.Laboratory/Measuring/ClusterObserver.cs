@@ -94,7 +94,7 @@ internal sealed class ClusterObserver(Genesis genesis, ReplicaId? byzantine = nu
         return
         [
             .. (await AskReachableAsync(cancellationToken))
-                .Where(status => Readiness.IsReady(status, genesis.Committee.Quorum) && status.Executed.Number + IdleSpread >= furthest)
+                .Where(status => ClusterStart.IsUp(status) && status.Executed.Number + IdleSpread >= furthest)
                 .Select(status => status.Replica),
         ];
     }

@@ -72,7 +72,7 @@ internal sealed class DemoRun(LocalCluster cluster, DemoWorkload workload, Clust
 
     private async Task<TimeSpan> RestartAsync(ReplicaId killed, CancellationToken cancellationToken)
     {
-        var polling = new Polling(Readiness.BoundFor(replicas: 1), cancellationToken) { Replicas = cluster.Genesis.Committee.Size };
+        var polling = new Polling(ClusterStart.BoundFor(replicas: 1), cancellationToken) { Replicas = cluster.Genesis.Committee.Size };
         // A replica that has failed may not lead for hundreds of views, so it lies as a voter.
         cluster.Start(killed, Lies ? ["--misbehave", "double-vote"] : []);
         log($"{killed} restarts from its disk{(Lies ? ", now as a liar that votes twice" : "")}");
@@ -88,7 +88,7 @@ internal sealed class DemoRun(LocalCluster cluster, DemoWorkload workload, Clust
 
     private async Task CatchAsync(ReplicaId liar, CancellationToken cancellationToken)
     {
-        var polling = new Polling(Readiness.BoundFor(replicas: 1), cancellationToken) { Replicas = cluster.Genesis.Committee.Size };
+        var polling = new Polling(ClusterStart.BoundFor(replicas: 1), cancellationToken) { Replicas = cluster.Genesis.Committee.Size };
         while (!await TryShowEvidenceAsync(liar, cancellationToken))
         {
             cluster.RequireRunning([liar]);

@@ -119,6 +119,7 @@ public sealed class FrameTests
             BlocksFetched = 21,
             SnapshotsFetched = 22,
             EvidenceCount = 23,
+            Findings = [new(ReplicaCondition.Diverged, 70), new(ReplicaCondition.TooFewPeers, 0, 2), new(ReplicaCondition.Paused)],
             DivergedAt = new Height(70),
             Evidence = [new byte[] { 24, 25 }, new byte[] { 26 }],
             Resources = new NodeResources
@@ -143,7 +144,8 @@ public sealed class FrameTests
         {
             var back = WireValues.Status(status.Replica, StatusReply.Parser.ParseFrom(WireValues.ToWire(1, status).ToByteArray()));
             Assert.Equal(status.Evidence.Select(piece => piece.ToArray()), back.Evidence.Select(piece => piece.ToArray()));
-            Assert.Equal(status, back with { Evidence = status.Evidence });
+            Assert.Equal(status.Findings.ToList(), back.Findings.ToList());
+            Assert.Equal(status, back with { Evidence = status.Evidence, Findings = status.Findings });
         }
     }
 

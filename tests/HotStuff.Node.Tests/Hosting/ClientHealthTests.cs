@@ -50,7 +50,8 @@ public sealed class ClientHealthTests
         using var host = chain.Host(settings, services => services.AddHealthChecks().AddHotStuffReplica());
         await host.StartAsync();
         var health = host.Services.GetRequiredService<HealthCheckService>();
-        await Eventually.Holds(async () => (await health.CheckHealthAsync()).Entries["hotstuff"].Status == HealthStatus.Healthy);
+        await Eventually.Holds(async () =>
+            (await health.CheckHealthAsync()).Entries["hotstuff"].Description?.StartsWith("its HTTP gateway", StringComparison.Ordinal) == true);
 
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         using var response = await http.GetAsync($"http://127.0.0.1:{chain.Genesis.Validators[0].Address.Ports.Http}/readyz");

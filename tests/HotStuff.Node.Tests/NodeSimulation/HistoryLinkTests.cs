@@ -56,7 +56,10 @@ public sealed class HistoryLinkTests(ITestOutputHelper output)
 
             foreach (var honest in world.Nodes.Take(3))
                 Assert.True((await honest.PeersAsync(process))!.Find(hostile.Id)!.IsForeign);
-            Assert.All((await backups.AskStatusAsync()).Replicas.Take(3), status => Assert.Equal(ReplicaCondition.Ready, status!.Condition));
+            var status = new ChainHealth(await backups.AskStatusAsync(), Consensus.OwnerNames.None);
+            Assert.Equal(
+                ["Degraded: 3 of 4 replicas are ready, and a commit needs 3.", $"  r3: {new Finding(ReplicaCondition.OtherHistory)}"],
+                status.Lines().Take(2));
         },
     }).HoldsWith("restores");
 

@@ -50,6 +50,12 @@ internal sealed class FakeNode : IEpochNode, IEpochReplicas, IAsyncDisposable
 
     public string? SignerProblem { get; set; }
 
+    public bool WouldMoveToDisk { get; set; }
+
+    public bool IsRemoved { get; set; }
+
+    public GatewayHealth Gateway { get; } = new();
+
     public string KeyFile { get; set; } = "replica.key";
 
     public EpochNeighbours Neighbours { get; set; } = new([], Height.Genesis, null);

@@ -187,8 +187,8 @@ public sealed class HangTests
         {
             await Eventually.Holds(async () => (await node.ReportAsync(withDigest: false, default)).Status.Hung is not null);
             var report = await node.ReportAsync(withDigest: true, default);
-            Assert.Matches(@"^the query ReadChanges of alpha at block \d+ has been running for \d+ s$", Readiness.Of(node, report).Reason);
-            Assert.Equal(HealthVerdict.Stalled, ClusterHealth.Of(node, report).Verdict);
+            Assert.Matches(@"^the query ReadChanges of alpha at block \d+ has been running for \d+ s$", NodeHealth.Of(node, report).Reason);
+            Assert.Equal(VerdictCode.Stalled, NodeHealth.Of(node, report).Verdict.Code);
             Assert.True(report.Status.Executed > Height.Genesis);
         }
         finally
@@ -197,7 +197,7 @@ public sealed class HangTests
         }
 
         await change;
-        await Eventually.Holds(async () => (await service.LookAsync()).Readiness.IsReady);
+        await Eventually.Holds(async () => await service.CheckAsync() is []);
     }
 
     public sealed record Ring(int Times) : ICommand<string>;

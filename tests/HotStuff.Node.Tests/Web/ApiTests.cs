@@ -28,20 +28,29 @@ public sealed class ApiTests
     public async Task The_node_is_described_as_the_page_expects()
     {
         await using var server = await ServerUnderTest.StartAsync();
-        server.Node.Report = server.Node.Report! with { Silences = new Dictionary<ReplicaId, TimeSpan> { [default] = TimeSpan.FromSeconds(75) } };
+        server.Node.Report = SampleNode.WithPeers(server.Node.Report!, [2, 3]) with
+        {
+            Silences = new Dictionary<ReplicaId, TimeSpan> { [default] = TimeSpan.FromSeconds(75) },
+            Responses = null,
+        };
         server.Node.Counters.Refused(Refusal.OldView);
         server.Node.Counters.Requests!.Add(1, StateMachine.RequestOutcome.NotUnderstood, TimeSpan.Zero);
 
         var node = await server.Client.GetStringAsync("/api/v1/node");
 
         Assert.Equal(
-            """{"id":1,"view":12,"leader":3,"height":8,"committed":9,"lockedView":10,"highQcView":11,"peers":3,"pending":5,"timeouts":2,"commands":70,"blocks":7"""
+            """{"id":1,"name":"r1","view":12,"leader":3,"height":8,"committed":9,"lockedView":10,"highQcView":11,"peers":2,"pending":5,"timeouts":2,"commands":70,"blocks":7"""
             + ""","version":"1.2.3","uptimeS":61,"cpuS":1.5,"rssMb":100,"checkpoint":0,"oldest":0,"evidence":0,"paused":false,"ready":true,"members":[],"refusals":{"oldView":1},"""
             + """
-              "epoch":0,"rulesVersion":1,"latestRulesVersion":1,"health":{"verdict":"noQuorum","tolerates":0,"replicas":[
-              {"id":0,"state":"disconnected","silentS":75,"slow":false},{"id":1,"state":"working","silentS":null,"slow":false},
-              {"id":2,"state":"disconnected","silentS":null,"slow":false},{"id":3,"state":"disconnected","silentS":null,"slow":false}
-              ],"problem":null},"service":{"name":"Ledger","requests":{"Pay1":{"notUnderstood":1}}}}
+              "epoch":0,"rulesVersion":1,"latestRulesVersion":1,"health":{"verdict":"degraded","headline":"Degraded","commits":true,
+              "text":"commands commit, but one more fault can halt the chain",
+              "nextStep":"tell the members of the faulty replicas, and keep the other replicas running","tolerates":0,"replicas":[
+              {"id":0,"name":"r0","state":"disconnected","silentS":75,"slow":false,"findings":[{"code":"disconnected","text":"not connected",
+              "nextStep":"ask its member to check the process, its log and the network","failsReadiness":true}]},
+              {"id":1,"name":"r1","state":"working","silentS":null,"slow":false,"findings":[]},
+              {"id":2,"name":"r2","state":"working","silentS":null,"slow":false,"findings":[]},
+              {"id":3,"name":"r3","state":"working","silentS":null,"slow":false,"findings":[]}
+              ],"problem":null,"findings":[]},"service":{"name":"Ledger","requests":{"Pay1":{"notUnderstood":1}}}}
               """.ReplaceLineEndings(""),
             node);
     }
@@ -113,52 +122,10 @@ public sealed class ApiTests
         using var answer = await server.SendAsync(HttpMethod.Get, "/readyz");
 
         Assert.Equal(HttpStatusCode.ServiceUnavailable, answer.StatusCode);
-        Assert.Equal("""{"status":"notReady","replica":1,"reason":"an operator paused it"}""", await answer.Content.ReadAsStringAsync());
-    }
-
-    [Fact]
-    public async Task A_replica_whose_signer_is_away_is_not_ready_and_says_why()
-    {
-        await using var server = await ServerUnderTest.StartAsync();
-        server.Node.SignerProblem = "the signer at unix:signer.sock is away";
-
-        using var answer = await server.SendAsync(HttpMethod.Get, "/readyz");
-
-        Assert.Equal(
-            """{"status":"notReady","replica":1,"reason":"the signer at unix:signer.sock is away"}""",
-            await answer.Content.ReadAsStringAsync());
-    }
-
-    [Fact]
-    public async Task A_replica_is_ready_when_it_has_caught_up_with_what_it_knows()
-    {
-        await using var node = SampleNode.Create();
-        var status = node.Report!.Status;
-
-        Assert.Equal("2 peers", Reason(status with { PeersProven = 1 }, quorum: 2));
-        Assert.Equal("101 committed blocks are not executed", Reason(status with { Committed = new Height(109) }));
-        Assert.Equal("the last committed block is 101 views behind the highest certificate", Reason(status with { HighQcView = new View(110) }));
-        Assert.Null(Reason(status with { Committed = new Height(108), HighQcView = new View(109) }));
-        Assert.Equal("it diverged from other replicas at block 7", Reason(status with { DivergedAt = new Height(7) }));
-        Assert.Equal("it is starting", Readiness.Of(node, node.Report with { Protocol = null }).Reason);
-        Assert.Equal("it does not answer", Readiness.Of(node, null).Reason);
-        Assert.Equal(
-            "commands have waited for 31 s, and nothing was committed",
-            Readiness.Of(node, node.Report with { Stalled = TimeSpan.FromSeconds(31) }).Reason);
-        Assert.Equal("its clock is 15 s behind those of the others", ReasonOfClock(15));
-        Assert.Equal("its clock is 15 s ahead of those of the others", ReasonOfClock(-15));
-
-        string? ReasonOfClock(int difference) => Readiness.Of(node, node.Report with
-        {
-            Protocol = node.Report.Protocol! with { ClockDifference = TimeSpan.FromSeconds(difference) },
-        }).Reason;
-
-        string? Reason(Client.NodeStatus changed, int? quorum = null)
-        {
-            var readiness = Readiness.Of(node, node.Report with { Status = changed });
-            Assert.Equal(readiness.IsReady, readiness.Reason is null);
-            return quorum is null ? readiness.Reason : readiness.Reason!.Contains("1 peers", StringComparison.Ordinal) ? $"{quorum} peers" : readiness.Reason;
-        }
+        Assert.StartsWith(
+            """{"status":"notReady","replica":1,"reason":"an operator paused it","findings":[{"code":"paused",""",
+            await answer.Content.ReadAsStringAsync(),
+            StringComparison.Ordinal);
     }
 
     [Fact]

@@ -100,15 +100,12 @@ public sealed partial class MetricsTests
     public async Task A_validator_exports_what_it_sees_of_each_validator()
     {
         await using var server = await ServerUnderTest.StartAsync();
-        server.Node.Report = server.Node.Report! with
-        {
-            Peers = new Dictionary<ReplicaId, ValidatorState> { [new(0)] = ValidatorState.Working, [new(2)] = ValidatorState.Silent },
-        };
+        server.Node.Report = SampleNode.WithPeers(server.Node.Report!, [0, 2], silent: [3]);
 
         var metrics = await server.Client.GetStringAsync("/metrics");
 
         Assert.Equal((1, 3, 1), (Value(metrics, "hotstuff_voting"), Value(metrics, "hotstuff_quorum"), Value(metrics, "hotstuff_max_faulty")));
-        Assert.All(["r0\"} 1", "r1\"} 1", "r2\"} 0", "r3\"} 0"], end => Assert.Contains($"validator=\"{end}", metrics, StringComparison.Ordinal));
+        Assert.All(["r0\"} 1", "r1\"} 1", "r2\"} 1", "r3\"} 0"], end => Assert.Contains($"validator=\"{end}", metrics, StringComparison.Ordinal));
     }
 
     [Fact]

@@ -42,6 +42,8 @@ internal static class SampleNode
             },
             new Holdings(3, 5, 512, 6, 0))
         {
+            Connected = Set(0, 2, 3),
+            Heard = Set(0, 2, 3),
             Storage = new(100_000, [new("all", 81_000)]),
             HistoryUsage = new(2_000_000, [new("all", 5_000)]),
             Responses = [new("all", "withId", Used: 700, Limit: 900)],
@@ -60,6 +62,15 @@ internal static class SampleNode
             },
         },
         NewestBlocks = [Block(11, 10, 11, BlockState.Certified), Block(10, 9, 10, BlockState.Locked), Block(9, 8, 9, BlockState.Committed)],
+    };
+
+    public static HashSet<ReplicaId> Set(params int[] replicas) => [.. replicas.Select(index => new ReplicaId(index))];
+
+    public static NodeReport WithPeers(NodeReport report, int[] heard, int[]? silent = null) => report with
+    {
+        Heard = Set(heard),
+        Connected = Set([.. heard, .. silent ?? []]),
+        Status = report.Status with { PeersProven = heard.Length + (silent?.Length ?? 0) },
     };
 
     public static BlockDescription Block(byte id, byte parent, long view, BlockState state) =>

@@ -41,7 +41,7 @@ public sealed class HungServiceTests : IAsyncLifetime
         await Eventually.Holds(() => Directory.GetFiles(Local, "program.log", SearchOption.AllDirectories)
             .All(log => File.ReadAllText(log).Contains("has been running", StringComparison.Ordinal)));
         var status = await HotStuffProcess.RunAsync("status", "--genesis", GenesisFile);
-        Assert.Matches($"^Halted.*\n.*: {Named} does not return\n", status.Output);
+        Assert.Matches($"^Halted.*\n.*: {Named} has been running for \\d+ s; see", status.Output);
         Assert.Contains("A request hangs or crashes", status.Error, StringComparison.Ordinal);
         Assert.Matches(Named, (await HotStuffProcess.RunAsync("pbm", "--dir", $"{Local}/alpha/operator", "hotstuff", "status")).Succeeded());
 

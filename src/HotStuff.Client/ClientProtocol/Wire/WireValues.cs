@@ -144,7 +144,9 @@ internal static class WireValues
         Floor = (ulong)(status.Floor?.Number ?? 0),
         Remembering = status.IsRemembering,
         Stopping = status.IsStopping,
-        Condition = (uint)status.Condition,
+        Condition = WireFindings.Condition(status),
+        Findings = { status.Findings.Select(WireFindings.Encode) },
+        Equivocators = { status.Equivocators.Select(culprit => (uint)culprit.Index) },
         HungKind = (uint)(status.Hung?.Kind ?? default),
         HungName = status.Hung?.Name ?? "",
         HungMember = status.Hung?.Member ?? "",
@@ -210,12 +212,15 @@ internal static class WireValues
         Floor = reply.Floor == 0 ? null : new View(Number(reply.Floor)),
         IsRemembering = reply.Remembering,
         IsStopping = reply.Stopping,
-        Condition = (ReplicaCondition)Small(reply.Condition) is var known && Enum.IsDefined(known) ? known : ReplicaCondition.NotReady,
-        Hung = reply.HungKind == 0
-            ? null
-            : new((StateMachine.CallKind)Small(reply.HungKind), reply.HungName, reply.HungMember, Height(reply.HungHeight)),
+        Findings = WireFindings.Decode(reply),
+        Equivocators = reply.Equivocators.Count == 0 ? [] : [.. reply.Equivocators.Take(Committee.MaxSize).Select(Replica)],
+        Hung = Hung(reply),
         HighestCertified = Certificate(reply.HighestCertified),
     };
+
+    public static StateMachine.NamedRequest? Hung(StatusReply reply) => reply.HungKind == 0
+        ? null
+        : new((StateMachine.CallKind)Small(reply.HungKind), reply.HungName, reply.HungMember, Height(reply.HungHeight));
 
     public static Height Height(ulong number) => new(Number(number));
 

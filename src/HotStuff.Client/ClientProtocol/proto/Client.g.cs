@@ -93,7 +93,7 @@ namespace HotStuff.ClientProtocol {
             "KAwSDwoHc2Vzc2lvbhgGIAEoDBISCgpoaXN0b3J5X2lkGAcgASgMImwKDVN0",
             "YXR1c1JlcXVlc3QSCgoCaWQYASABKAQSFgoOaW5jbHVkZV9kaWdlc3QYAiAB",
             "KAgSGAoQaW5jbHVkZV9ldmlkZW5jZRgDIAEoCBIdChVpbmNsdWRlX3BlbmRp",
-            "bmdfZXBvY2gYCiABKAgioQkKC1N0YXR1c1JlcGx5EgoKAmlkGAEgASgEEgwK",
+            "bmdfZXBvY2gYCiABKAgi6QkKC1N0YXR1c1JlcGx5EgoKAmlkGAEgASgEEgwK",
             "BHZpZXcYAiABKAQSDgoGbGVhZGVyGAMgASgNEhgKEGNvbW1pdHRlZF9oZWln",
             "aHQYBCABKAQSFwoPZXhlY3V0ZWRfaGVpZ2h0GAUgASgEEhMKC2xvY2tlZF92",
             "aWV3GAYgASgEEhQKDGhpZ2hfcWNfdmlldxgHIAEoBBIUCgxwZWVyc19wcm92",
@@ -119,21 +119,24 @@ namespace HotStuff.ClientProtocol {
             "KAgSEQoJY29uZGl0aW9uGEIgASgNEhcKD3Nsb3dfdmFsaWRhdG9ycxhDIAMo",
             "DRIQCghjbG9ja19tcxhEIAEoBBIRCglodW5nX2tpbmQYRiABKA0SEQoJaHVu",
             "Z19uYW1lGEcgASgJEhMKC2h1bmdfbWVtYmVyGEggASgJEhMKC2h1bmdfaGVp",
-            "Z2h0GEkgASgEEhUKDXZhbHVlX2hvbGRlcnMYWiADKA0iGwoKRXBvY2hCZWdh",
-            "bhINCgVlcG9jaBgBIAEoBCIhChBIYW5kb3ZlcnNSZXF1ZXN0Eg0KBXNpbmNl",
-            "GAEgASgEIhwKCUhhbmRvdmVycxIPCgdlbmNvZGVkGAEgAygMIj4KDFByb3Bv",
-            "c2VFcG9jaBIKCgJpZBgBIAEoBBIOCgZjaGFuZ2UYAiABKAwSEgoKd2l0aGRy",
-            "YXdhbBgDIAEoDCI/Cg1FcG9jaFByb3Bvc2VkEgoKAmlkGAEgASgEEg8KB3By",
-            "b2JsZW0YAiABKAkSEQoJb2JzdGFjbGVzGAMgASgNIi0KDkFkZHJlc3NOb3Rp",
-            "Y2VzEgoKAmlkGAEgASgEEg8KB2VuY29kZWQYAiADKAwi/QEKDUJhY2t1cFJl",
-            "cXVlc3QSMQoEa2luZBgBIAEoDjIjLmhvdHN0dWZmLmNsaWVudC5CYWNrdXBS",
-            "ZXF1ZXN0LktpbmQSDwoHc3ViamVjdBgCIAEoDBIOCgZudW1iZXIYAyABKAQS",
-            "EAoIYXJndW1lbnQYBCABKAwihQEKBEtpbmQSDQoJQ0hBTExFTkdFEAASEAoM",
-            "QVVUSEVOVElDQVRFEAESDgoKQ0hFQ0tQT0lOVBACEgwKCE1BTklGRVNUEAMS",
-            "CQoFQ0hVTksQBBIJCgVQQUdFUxAFEgoKBkJMT0NLUxAGEg0KCUNPTVBMRVRF",
-            "RBAHEg0KCUNIRUNLU1VNUxAIIi8KC0JhY2t1cFJlcGx5Eg0KBXBhcnRzGAEg",
-            "AygMEhEKCWlzX2RlbmllZBgCIAEoCEIaqgIXSG90U3R1ZmYuQ2xpZW50UHJv",
-            "dG9jb2xiBnByb3RvMw=="));
+            "Z2h0GEkgASgEEjAKCGZpbmRpbmdzGEogAygLMh4uaG90c3R1ZmYuY2xpZW50",
+            "LlN0YXR1c0ZpbmRpbmcSFAoMZXF1aXZvY2F0b3JzGEsgAygNEhUKDXZhbHVl",
+            "X2hvbGRlcnMYWiADKA0iWQoNU3RhdHVzRmluZGluZxIMCgRjb2RlGAEgASgN",
+            "EhIKBXZhbHVlGAIgASgSSACIAQESEgoFbGltaXQYAyABKBJIAYgBAUIICgZf",
+            "dmFsdWVCCAoGX2xpbWl0IhsKCkVwb2NoQmVnYW4SDQoFZXBvY2gYASABKAQi",
+            "IQoQSGFuZG92ZXJzUmVxdWVzdBINCgVzaW5jZRgBIAEoBCIcCglIYW5kb3Zl",
+            "cnMSDwoHZW5jb2RlZBgBIAMoDCI+CgxQcm9wb3NlRXBvY2gSCgoCaWQYASAB",
+            "KAQSDgoGY2hhbmdlGAIgASgMEhIKCndpdGhkcmF3YWwYAyABKAwiPwoNRXBv",
+            "Y2hQcm9wb3NlZBIKCgJpZBgBIAEoBBIPCgdwcm9ibGVtGAIgASgJEhEKCW9i",
+            "c3RhY2xlcxgDIAEoDSItCg5BZGRyZXNzTm90aWNlcxIKCgJpZBgBIAEoBBIP",
+            "CgdlbmNvZGVkGAIgAygMIv0BCg1CYWNrdXBSZXF1ZXN0EjEKBGtpbmQYASAB",
+            "KA4yIy5ob3RzdHVmZi5jbGllbnQuQmFja3VwUmVxdWVzdC5LaW5kEg8KB3N1",
+            "YmplY3QYAiABKAwSDgoGbnVtYmVyGAMgASgEEhAKCGFyZ3VtZW50GAQgASgM",
+            "IoUBCgRLaW5kEg0KCUNIQUxMRU5HRRAAEhAKDEFVVEhFTlRJQ0FURRABEg4K",
+            "CkNIRUNLUE9JTlQQAhIMCghNQU5JRkVTVBADEgkKBUNIVU5LEAQSCQoFUEFH",
+            "RVMQBRIKCgZCTE9DS1MQBhINCglDT01QTEVURUQQBxINCglDSEVDS1NVTVMQ",
+            "CCIvCgtCYWNrdXBSZXBseRINCgVwYXJ0cxgBIAMoDBIRCglpc19kZW5pZWQY",
+            "AiABKAhCGqoCF0hvdFN0dWZmLkNsaWVudFByb3RvY29sYgZwcm90bzM="));
       descriptor = pbr::FileDescriptor.FromGeneratedCode(descriptorData,
           new pbr::FileDescriptor[] { },
           new pbr::GeneratedClrTypeInfo(null, null, new pbr::GeneratedClrTypeInfo[] {
@@ -161,7 +164,8 @@ namespace HotStuff.ClientProtocol {
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Push), global::HotStuff.ClientProtocol.Push.Parser, new[]{ "Id", "Page" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.PushedPage), global::HotStuff.ClientProtocol.PushedPage.Parser, new[]{ "Epoch", "Topic", "After", "Height", "Page", "Session", "HistoryId" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusRequest), global::HotStuff.ClientProtocol.StatusRequest.Parser, new[]{ "Id", "IncludeDigest", "IncludeEvidence", "IncludePendingEpoch" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusReply), global::HotStuff.ClientProtocol.StatusReply.Parser, new[]{ "Id", "View", "Leader", "CommittedHeight", "ExecutedHeight", "LockedView", "HighQcView", "PeersProven", "PendingCommands", "Timeouts", "Blocks", "CommandsExecuted", "Duplicates", "StateDigest", "Version", "UptimeMs", "CpuSeconds", "RssBytes", "OpsMembers", "CheckpointHeight", "OldestHeight", "BlocksFetched", "SnapshotsFetched", "EvidenceCount", "Evidence", "DivergedAt", "CpuUserSeconds", "RssPeakBytes", "GcPauseUs", "GcCount", "AllocatedBytes", "PeerBytesSent", "PeerBytesReceived", "ClientBytesSent", "ClientBytesReceived", "Flushes", "RulesVersion", "PendingEpoch", "DroppedDraft", "LatestTypedFormat", "Epoch", "OnlyFollows", "Floor", "HighestCertified", "Remembering", "Stopping", "Condition", "SlowValidators", "ClockMs", "HungKind", "HungName", "HungMember", "HungHeight", "ValueHolders" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusReply), global::HotStuff.ClientProtocol.StatusReply.Parser, new[]{ "Id", "View", "Leader", "CommittedHeight", "ExecutedHeight", "LockedView", "HighQcView", "PeersProven", "PendingCommands", "Timeouts", "Blocks", "CommandsExecuted", "Duplicates", "StateDigest", "Version", "UptimeMs", "CpuSeconds", "RssBytes", "OpsMembers", "CheckpointHeight", "OldestHeight", "BlocksFetched", "SnapshotsFetched", "EvidenceCount", "Evidence", "DivergedAt", "CpuUserSeconds", "RssPeakBytes", "GcPauseUs", "GcCount", "AllocatedBytes", "PeerBytesSent", "PeerBytesReceived", "ClientBytesSent", "ClientBytesReceived", "Flushes", "RulesVersion", "PendingEpoch", "DroppedDraft", "LatestTypedFormat", "Epoch", "OnlyFollows", "Floor", "HighestCertified", "Remembering", "Stopping", "Condition", "SlowValidators", "ClockMs", "HungKind", "HungName", "HungMember", "HungHeight", "Findings", "Equivocators", "ValueHolders" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusFinding), global::HotStuff.ClientProtocol.StatusFinding.Parser, new[]{ "Code", "Value", "Limit" }, new[]{ "Value", "Limit" }, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.EpochBegan), global::HotStuff.ClientProtocol.EpochBegan.Parser, new[]{ "Epoch" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.HandoversRequest), global::HotStuff.ClientProtocol.HandoversRequest.Parser, new[]{ "Since" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Handovers), global::HotStuff.ClientProtocol.Handovers.Parser, new[]{ "Encoded" }, null, null, null, null),
@@ -8577,6 +8581,8 @@ namespace HotStuff.ClientProtocol {
       hungName_ = other.hungName_;
       hungMember_ = other.hungMember_;
       hungHeight_ = other.hungHeight_;
+      findings_ = other.findings_.Clone();
+      equivocators_ = other.equivocators_.Clone();
       valueHolders_ = other.valueHolders_.Clone();
       _unknownFields = pb::UnknownFieldSet.Clone(other._unknownFields);
     }
@@ -9190,7 +9196,7 @@ namespace HotStuff.ClientProtocol {
     public const int ConditionFieldNumber = 66;
     private uint condition_;
     /// <summary>
-    /// ReplicaCondition: 1 if the replica is ready, or else why it is not
+    /// ReplicaCondition: 1 if the replica takes part, or else the first reason. For readers that lack a finding's code
     /// </summary>
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
@@ -9281,6 +9287,34 @@ namespace HotStuff.ClientProtocol {
       }
     }
 
+    /// <summary>Field number for the "findings" field.</summary>
+    public const int FindingsFieldNumber = 74;
+    private static readonly pb::FieldCodec<global::HotStuff.ClientProtocol.StatusFinding> _repeated_findings_codec
+        = pb::FieldCodec.ForMessage(594, global::HotStuff.ClientProtocol.StatusFinding.Parser);
+    private readonly pbc::RepeatedField<global::HotStuff.ClientProtocol.StatusFinding> findings_ = new pbc::RepeatedField<global::HotStuff.ClientProtocol.StatusFinding>();
+    /// <summary>
+    /// all reasons why the replica is not ready; 0.6.0 sends only the condition
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public pbc::RepeatedField<global::HotStuff.ClientProtocol.StatusFinding> Findings {
+      get { return findings_; }
+    }
+
+    /// <summary>Field number for the "equivocators" field.</summary>
+    public const int EquivocatorsFieldNumber = 75;
+    private static readonly pb::FieldCodec<uint> _repeated_equivocators_codec
+        = pb::FieldCodec.ForUInt32(602);
+    private readonly pbc::RepeatedField<uint> equivocators_ = new pbc::RepeatedField<uint>();
+    /// <summary>
+    /// the validators against which the replica has evidence of this epoch
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public pbc::RepeatedField<uint> Equivocators {
+      get { return equivocators_; }
+    }
+
     /// <summary>Field number for the "value_holders" field.</summary>
     public const int ValueHoldersFieldNumber = 90;
     private static readonly pb::FieldCodec<uint> _repeated_valueHolders_codec
@@ -9363,6 +9397,8 @@ namespace HotStuff.ClientProtocol {
       if (HungName != other.HungName) return false;
       if (HungMember != other.HungMember) return false;
       if (HungHeight != other.HungHeight) return false;
+      if(!findings_.Equals(other.findings_)) return false;
+      if(!equivocators_.Equals(other.equivocators_)) return false;
       if(!valueHolders_.Equals(other.valueHolders_)) return false;
       return Equals(_unknownFields, other._unknownFields);
     }
@@ -9424,6 +9460,8 @@ namespace HotStuff.ClientProtocol {
       if (HungName.Length != 0) hash ^= HungName.GetHashCode();
       if (HungMember.Length != 0) hash ^= HungMember.GetHashCode();
       if (HungHeight != 0UL) hash ^= HungHeight.GetHashCode();
+      hash ^= findings_.GetHashCode();
+      hash ^= equivocators_.GetHashCode();
       hash ^= valueHolders_.GetHashCode();
       if (_unknownFields != null) {
         hash ^= _unknownFields.GetHashCode();
@@ -9649,6 +9687,8 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(200, 4);
         output.WriteUInt64(HungHeight);
       }
+      findings_.WriteTo(output, _repeated_findings_codec);
+      equivocators_.WriteTo(output, _repeated_equivocators_codec);
       valueHolders_.WriteTo(output, _repeated_valueHolders_codec);
       if (_unknownFields != null) {
         _unknownFields.WriteTo(output);
@@ -9866,6 +9906,8 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(200, 4);
         output.WriteUInt64(HungHeight);
       }
+      findings_.WriteTo(ref output, _repeated_findings_codec);
+      equivocators_.WriteTo(ref output, _repeated_equivocators_codec);
       valueHolders_.WriteTo(ref output, _repeated_valueHolders_codec);
       if (_unknownFields != null) {
         _unknownFields.WriteTo(ref output);
@@ -10032,6 +10074,8 @@ namespace HotStuff.ClientProtocol {
       if (HungHeight != 0UL) {
         size += 2 + pb::CodedOutputStream.ComputeUInt64Size(HungHeight);
       }
+      size += findings_.CalculateSize(_repeated_findings_codec);
+      size += equivocators_.CalculateSize(_repeated_equivocators_codec);
       size += valueHolders_.CalculateSize(_repeated_valueHolders_codec);
       if (_unknownFields != null) {
         size += _unknownFields.CalculateSize();
@@ -10200,6 +10244,8 @@ namespace HotStuff.ClientProtocol {
       if (other.HungHeight != 0UL) {
         HungHeight = other.HungHeight;
       }
+      findings_.Add(other.findings_);
+      equivocators_.Add(other.equivocators_);
       valueHolders_.Add(other.valueHolders_);
       _unknownFields = pb::UnknownFieldSet.MergeFrom(_unknownFields, other._unknownFields);
     }
@@ -10431,6 +10477,15 @@ namespace HotStuff.ClientProtocol {
           }
           case 584: {
             HungHeight = input.ReadUInt64();
+            break;
+          }
+          case 594: {
+            findings_.AddEntriesFrom(input, _repeated_findings_codec);
+            break;
+          }
+          case 602:
+          case 600: {
+            equivocators_.AddEntriesFrom(input, _repeated_equivocators_codec);
             break;
           }
           case 722:
@@ -10670,9 +10725,328 @@ namespace HotStuff.ClientProtocol {
             HungHeight = input.ReadUInt64();
             break;
           }
+          case 594: {
+            findings_.AddEntriesFrom(ref input, _repeated_findings_codec);
+            break;
+          }
+          case 602:
+          case 600: {
+            equivocators_.AddEntriesFrom(ref input, _repeated_equivocators_codec);
+            break;
+          }
           case 722:
           case 720: {
             valueHolders_.AddEntriesFrom(ref input, _repeated_valueHolders_codec);
+            break;
+          }
+        }
+      }
+    }
+    #endif
+
+  }
+
+  /// <summary>
+  /// Only numbers, so that a replica cannot choose the words that an operator reads.
+  /// </summary>
+  [global::System.Diagnostics.DebuggerDisplayAttribute("{ToString(),nq}")]
+  internal sealed partial class StatusFinding : pb::IMessage<StatusFinding>
+  #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+      , pb::IBufferMessage
+  #endif
+  {
+    private static readonly pb::MessageParser<StatusFinding> _parser = new pb::MessageParser<StatusFinding>(() => new StatusFinding());
+    private pb::UnknownFieldSet _unknownFields;
+    private int _hasBits0;
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public static pb::MessageParser<StatusFinding> Parser { get { return _parser; } }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public static pbr::MessageDescriptor Descriptor {
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[25]; }
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    pbr::MessageDescriptor pb::IMessage.Descriptor {
+      get { return Descriptor; }
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public StatusFinding() {
+      OnConstruction();
+    }
+
+    partial void OnConstruction();
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public StatusFinding(StatusFinding other) : this() {
+      _hasBits0 = other._hasBits0;
+      code_ = other.code_;
+      value_ = other.value_;
+      limit_ = other.limit_;
+      _unknownFields = pb::UnknownFieldSet.Clone(other._unknownFields);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public StatusFinding Clone() {
+      return new StatusFinding(this);
+    }
+
+    /// <summary>Field number for the "code" field.</summary>
+    public const int CodeFieldNumber = 1;
+    private uint code_;
+    /// <summary>
+    /// ReplicaCondition
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public uint Code {
+      get { return code_; }
+      set {
+        code_ = value;
+      }
+    }
+
+    /// <summary>Field number for the "value" field.</summary>
+    public const int ValueFieldNumber = 2;
+    private readonly static long ValueDefaultValue = 0L;
+
+    private long value_;
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public long Value {
+      get { if ((_hasBits0 & 1) != 0) { return value_; } else { return ValueDefaultValue; } }
+      set {
+        _hasBits0 |= 1;
+        value_ = value;
+      }
+    }
+    /// <summary>Gets whether the "value" field is set</summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public bool HasValue {
+      get { return (_hasBits0 & 1) != 0; }
+    }
+    /// <summary>Clears the value of the "value" field</summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public void ClearValue() {
+      _hasBits0 &= ~1;
+    }
+
+    /// <summary>Field number for the "limit" field.</summary>
+    public const int LimitFieldNumber = 3;
+    private readonly static long LimitDefaultValue = 0L;
+
+    private long limit_;
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public long Limit {
+      get { if ((_hasBits0 & 2) != 0) { return limit_; } else { return LimitDefaultValue; } }
+      set {
+        _hasBits0 |= 2;
+        limit_ = value;
+      }
+    }
+    /// <summary>Gets whether the "limit" field is set</summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public bool HasLimit {
+      get { return (_hasBits0 & 2) != 0; }
+    }
+    /// <summary>Clears the value of the "limit" field</summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public void ClearLimit() {
+      _hasBits0 &= ~2;
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public override bool Equals(object other) {
+      return Equals(other as StatusFinding);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public bool Equals(StatusFinding other) {
+      if (ReferenceEquals(other, null)) {
+        return false;
+      }
+      if (ReferenceEquals(other, this)) {
+        return true;
+      }
+      if (Code != other.Code) return false;
+      if (Value != other.Value) return false;
+      if (Limit != other.Limit) return false;
+      return Equals(_unknownFields, other._unknownFields);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public override int GetHashCode() {
+      int hash = 1;
+      if (Code != 0) hash ^= Code.GetHashCode();
+      if (HasValue) hash ^= Value.GetHashCode();
+      if (HasLimit) hash ^= Limit.GetHashCode();
+      if (_unknownFields != null) {
+        hash ^= _unknownFields.GetHashCode();
+      }
+      return hash;
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public override string ToString() {
+      return pb::JsonFormatter.ToDiagnosticString(this);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public void WriteTo(pb::CodedOutputStream output) {
+    #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+      output.WriteRawMessage(this);
+    #else
+      if (Code != 0) {
+        output.WriteRawTag(8);
+        output.WriteUInt32(Code);
+      }
+      if (HasValue) {
+        output.WriteRawTag(16);
+        output.WriteSInt64(Value);
+      }
+      if (HasLimit) {
+        output.WriteRawTag(24);
+        output.WriteSInt64(Limit);
+      }
+      if (_unknownFields != null) {
+        _unknownFields.WriteTo(output);
+      }
+    #endif
+    }
+
+    #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    void pb::IBufferMessage.InternalWriteTo(ref pb::WriteContext output) {
+      if (Code != 0) {
+        output.WriteRawTag(8);
+        output.WriteUInt32(Code);
+      }
+      if (HasValue) {
+        output.WriteRawTag(16);
+        output.WriteSInt64(Value);
+      }
+      if (HasLimit) {
+        output.WriteRawTag(24);
+        output.WriteSInt64(Limit);
+      }
+      if (_unknownFields != null) {
+        _unknownFields.WriteTo(ref output);
+      }
+    }
+    #endif
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public int CalculateSize() {
+      int size = 0;
+      if (Code != 0) {
+        size += 1 + pb::CodedOutputStream.ComputeUInt32Size(Code);
+      }
+      if (HasValue) {
+        size += 1 + pb::CodedOutputStream.ComputeSInt64Size(Value);
+      }
+      if (HasLimit) {
+        size += 1 + pb::CodedOutputStream.ComputeSInt64Size(Limit);
+      }
+      if (_unknownFields != null) {
+        size += _unknownFields.CalculateSize();
+      }
+      return size;
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public void MergeFrom(StatusFinding other) {
+      if (other == null) {
+        return;
+      }
+      if (other.Code != 0) {
+        Code = other.Code;
+      }
+      if (other.HasValue) {
+        Value = other.Value;
+      }
+      if (other.HasLimit) {
+        Limit = other.Limit;
+      }
+      _unknownFields = pb::UnknownFieldSet.MergeFrom(_unknownFields, other._unknownFields);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public void MergeFrom(pb::CodedInputStream input) {
+    #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+      input.ReadRawMessage(this);
+    #else
+      uint tag;
+      while ((tag = input.ReadTag()) != 0) {
+      if ((tag & 7) == 4) {
+        // Abort on any end group tag.
+        return;
+      }
+      switch(tag) {
+          default:
+            _unknownFields = pb::UnknownFieldSet.MergeFieldFrom(_unknownFields, input);
+            break;
+          case 8: {
+            Code = input.ReadUInt32();
+            break;
+          }
+          case 16: {
+            Value = input.ReadSInt64();
+            break;
+          }
+          case 24: {
+            Limit = input.ReadSInt64();
+            break;
+          }
+        }
+      }
+    #endif
+    }
+
+    #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    void pb::IBufferMessage.InternalMergeFrom(ref pb::ParseContext input) {
+      uint tag;
+      while ((tag = input.ReadTag()) != 0) {
+      if ((tag & 7) == 4) {
+        // Abort on any end group tag.
+        return;
+      }
+      switch(tag) {
+          default:
+            _unknownFields = pb::UnknownFieldSet.MergeFieldFrom(_unknownFields, ref input);
+            break;
+          case 8: {
+            Code = input.ReadUInt32();
+            break;
+          }
+          case 16: {
+            Value = input.ReadSInt64();
+            break;
+          }
+          case 24: {
+            Limit = input.ReadSInt64();
             break;
           }
         }
@@ -10701,7 +11075,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[25]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[26]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -10902,7 +11276,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[26]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[27]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -11106,7 +11480,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[27]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[28]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -11299,7 +11673,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[28]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[29]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -11580,7 +11954,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[29]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[30]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -11861,7 +12235,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[30]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[31]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -12091,7 +12465,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[31]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[32]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -12450,7 +12824,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[32]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[33]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -12667,4 +13041,4 @@ namespace HotStuff.ClientProtocol {
 }
 
 #endregion Designer generated code
-// 3dfa4e54b2dc324a0e62a580497e10deaf45695b25161ee5bd33a1531b2ec326 src/HotStuff.Client/ClientProtocol/proto/client.proto
+// 07c052b9d8bd1dd4c9230ed8479677e666a9d90ef293ba1aab644121eca0c48a src/HotStuff.Client/ClientProtocol/proto/client.proto

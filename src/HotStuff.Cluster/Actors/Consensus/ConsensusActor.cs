@@ -129,8 +129,7 @@ internal sealed class ConsensusActor : UntypedActor
                 OnPeersChanged(changed);
                 break;
             case StatusInquiry inquiry:
-                var dispute = _setup.Epochs.DisputeWith(_interpreter.Peers);
-                (_setup.ExecutorWatch ?? _setup.Executor).Tell(inquiry.About(_setup.Replica, _interpreter.Peers, dispute), Sender);
+                (_setup.ExecutorWatch ?? _setup.Executor).Tell(inquiry.About(_setup.Replica, _interpreter.Peers), Sender);
                 break;
             case OperatorRequest request:
                 OnOperator(request);

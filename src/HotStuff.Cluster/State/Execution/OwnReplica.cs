@@ -110,7 +110,7 @@ internal sealed class OwnReplica(
         var (last, next) = (_report, LookAsync());
         return !next.IsCompleted && last is not null && time.GetElapsedTime(last.At) < MaxReportAge ? Task.FromResult(last.IsReady) : next;
 
-        async Task<bool> LookAsync() => (_report = new((await node.LookAsync()).Readiness.IsReady, time.GetTimestamp())).IsReady;
+        async Task<bool> LookAsync() => (_report = new((await node.LookAsync()).IsWorking, time.GetTimestamp())).IsReady;
     }
 
     private sealed record Report(bool IsReady, long At);

@@ -205,7 +205,11 @@ internal sealed class HotStuffPalette : ICommandPalette
         if (!protocol.IsBlank)
             return CommandResult.Line($"{self} needs no founding");
         if (!protocol.MayFound || EpochMemory.KnownTo(context.Node.Genesis).Latest.Epoch > protocol.Epoch)
-            throw new CommandProblemException($"the chain has run before, so {self} cannot found it: {BlankAdvice.For(mayFound: false)}");
+        {
+            throw new CommandProblemException(
+                $"the chain has run before, so {self} cannot found it: {new Finding(ReplicaCondition.Blank).NextStep}");
+        }
+
         context.Node.Found(protocol.Epoch);
         return CommandResult.Line($"{self} founds the chain, which begins when a quorum runs and f+1 replicas have founded it");
     }

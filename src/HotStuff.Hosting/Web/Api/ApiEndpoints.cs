@@ -11,13 +11,12 @@ internal static class ApiEndpoints
 {
     private const int UsualBlocks = 50;
 
-    public static void Map(IEndpointRouteBuilder routes, IOperatedNode node, NodeObserver observer, LiveFeed feed, IHotStuffClient? gateway)
+    public static void Map(IEndpointRouteBuilder routes, IOperatedNode node, NodeObserver observer, LiveFeed feed)
     {
-        var (grant, reach) = (GrantCheck.Of(gateway), ReachCheck.Of(gateway));
         routes.MapGet("/healthz", () => Health(node))
             .WithMetadata(Access.Health).WithSummary("Whether the process and its replica are running.")
             .Produces<HealthDescription>().Produces<HealthDescription>(StatusCodes.Status503ServiceUnavailable);
-        routes.MapGet("/readyz", async () => Ready(node, await ReadinessAsync(observer, grant, reach)))
+        routes.MapGet("/readyz", async () => Ready(node, await observer.CheckAsync()))
             .WithMetadata(Access.Health).WithSummary("Whether the replica has caught up and can vote.")
             .Produces<HealthDescription>().Produces<HealthDescription>(StatusCodes.Status503ServiceUnavailable);
 
@@ -44,32 +43,19 @@ internal static class ApiEndpoints
         && (name.Equals("/healthz", StringComparison.OrdinalIgnoreCase) || name.Equals("/readyz", StringComparison.OrdinalIgnoreCase));
 
     private static IResult Health(IOperatedNode node) => node.ConsensusSystem.WhenTerminated.IsCompleted
-        ? Unavailable(new HealthDescription("failed", node.Self.Index, "the node has stopped"))
+        ? Unavailable(new HealthDescription("failed", node.Self.Index, new Finding(ReplicaCondition.NotRunning).Text))
         : TypedResults.Ok(new HealthDescription("ok", node.Self.Index));
 
-    private static async Task<Readiness> ReadinessAsync(NodeObserver observer, GrantCheck? grant, ReachCheck? reach)
-    {
-        var readiness = (await observer.LookAsync()).Readiness;
-        if (!readiness.IsReady)
-            return readiness;
-        if (grant is not null && await grant.WhyInvalidAsync() is { } invalid)
-            return new Readiness($"its HTTP gateway has no valid grant: {invalid}");
-        // Anyone may ask, so the reason omits the members' addresses.
-        return reach is not null && await reach.WhyTooFewAsync() is not null
-            ? new Readiness($"its HTTP gateway reaches too few replicas on their client ports")
-            : readiness;
-    }
-
-    private static IResult Ready(IOperatedNode node, Readiness readiness) => readiness.IsReady
+    private static IResult Ready(IOperatedNode node, NodeHealth health) => health.IsReady
         ? TypedResults.Ok(new HealthDescription("ready", node.Self.Index))
-        : Unavailable(new HealthDescription("notReady", node.Self.Index, readiness.Reason));
+        : Unavailable(new HealthDescription("notReady", node.Self.Index, health.Reason) { Findings = FindingView.Of(health.Problems) });
 
     private static JsonHttpResult<HealthDescription> Unavailable(HealthDescription health) =>
         TypedResults.Json(health, WebJson.Default.HealthDescription, statusCode: StatusCodes.Status503ServiceUnavailable);
 
     private static async Task<IResult> NodeAsync(IOperatedNode node, NodeObserver observer) =>
-        await observer.LookAsync() is ({ } report, var readiness)
-            ? TypedResults.Ok(new NodeDescription(node, report, readiness))
+        await observer.LookAsync() is { Report: not null } health
+            ? TypedResults.Ok(new NodeDescription(node, health))
             : Problems.Of(StatusCodes.Status503ServiceUnavailable, "the replica does not answer");
 
     private static IResult Blocks(IOperatedNode node, int most) => most is >= 1 and <= IOperatedNode.MaxBlocks

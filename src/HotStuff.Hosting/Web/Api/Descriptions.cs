@@ -67,14 +67,17 @@ internal sealed class NodeDescription
     private readonly bool _isReady;
 
     // Not public, or the JSON generator would describe the types of its parameters.
-    internal NodeDescription(IOperatedNode node, NodeReport report, Readiness readiness)
+    internal NodeDescription(IOperatedNode node, NodeHealth health)
     {
-        (_node, _status, _isReady) = (node, report.Status, readiness.IsReady);
-        Health = ClusterHealthView.Of(ClusterHealth.Of(node, report), report);
+        (_node, _status, _isReady) = (node, health.Report!.Status, health.IsReady);
+        Health = ClusterHealthView.Of(health, node.Owners);
     }
 
     /// <summary>The replica's id.</summary>
     public int Id => _node.Self.Index;
+
+    /// <summary>The replica's name, with that of its member if it has one.</summary>
+    public string Name => _node.Owners.Label(_node.Self);
 
     /// <summary>The current view.</summary>
     public long View => _status.View.Number;
@@ -159,31 +162,6 @@ internal sealed class NodeDescription
     public ServiceView? Service => _node.Counters.Requests is { } requests ? ServiceView.Of(requests) : null;
 }
 
-/// <summary>The cluster's health, as one replica sees it.</summary>
-/// <param name="Verdict"><c>healthy</c>, <c>degraded</c>, <c>noQuorum</c> or <c>stalled</c>.</param>
-/// <param name="Tolerates">How many more replicas may fail.</param>
-/// <param name="Replicas">The epoch's validators.</param>
-/// <param name="Problem">Why this replica cannot take part, or null.</param>
-internal sealed record ClusterHealthView(string Verdict, int Tolerates, IReadOnlyList<ValidatorView> Replicas, string? Problem)
-{
-    public static ClusterHealthView Of(ClusterHealth health, NodeReport report) => new(
-        Names.Of(health.Verdict),
-        health.Tolerates,
-        [.. health.Validators.Select(validator => new ValidatorView(
-            validator.Replica.Index,
-            Names.Of(validator.State),
-            report.Silences.TryGetValue(validator.Replica, out var silence) ? (long)silence.TotalSeconds : null,
-            report.Status.SlowValidators.Contains(validator.Replica)))],
-        health.OwnProblem);
-}
-
-/// <summary>A validator, as one replica sees it.</summary>
-/// <param name="Id">Its permanent id.</param>
-/// <param name="State"><c>working</c>, <c>disconnected</c>, <c>silent</c>, <c>equivocated</c> or <c>notReady</c>.</param>
-/// <param name="SilentS">Seconds since its last protocol message; null if it has sent none.</param>
-/// <param name="Slow">Whether it is slow as a leader.</param>
-internal sealed record ValidatorView(int Id, string State, long? SilentS, bool Slow);
-
 /// <summary>A typed service.</summary>
 /// <param name="Name">The class of its state machine.</param>
 /// <param name="Requests">Nonzero counts since the start, by the name of the request and then by outcome.</param>
@@ -239,12 +217,6 @@ internal sealed record EvidenceView(int Culprit, long View, string Kind, string 
         return new EvidenceView(evidence.Culprit.Index, evidence.View.Number, Names.Camel(evidence.GetType().Name), text);
     }
 }
-
-/// <summary>Whether the node is alive or ready: <c>GET /healthz</c> and <c>/readyz</c>.</summary>
-/// <param name="Status"><c>ok</c>, <c>failed</c>, <c>ready</c> or <c>notReady</c>.</param>
-/// <param name="Replica">The replica's id.</param>
-/// <param name="Reason">The problem, or null.</param>
-internal sealed record HealthDescription(string Status, int Replica, string? Reason = null);
 
 /// <summary>JSON serialization without reflection.</summary>
 [JsonSourceGenerationOptions(JsonSerializerDefaults.Web)]

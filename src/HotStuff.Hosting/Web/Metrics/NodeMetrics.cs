@@ -29,8 +29,7 @@ internal sealed class NodeMetrics : IDisposable
     private readonly NodeObserver _observer;
     private readonly KeyValuePair<string, object?> _replica;
     private readonly Instrument _answering;
-    private volatile NodeReport? _report;
-    private volatile bool _isReady;
+    private volatile NodeHealth? _health;
 
     public NodeMetrics(IOperatedNode node, NodeObserver observer, Func<int> watchers)
     {
@@ -47,8 +46,13 @@ internal sealed class NodeMetrics : IDisposable
         ObserveBackupAndArchive(node);
         ObserveQuotas(node);
         ObserveResponses(node);
-        _answering = Gauge("hotstuff.answering", null, "1 if the replica responds, else 0", () => _report is null ? 0 : 1);
-        Gauge("hotstuff.ready", null, "1 if the replica is ready (/readyz), else 0", () => _isReady ? 1 : 0);
+        _answering = Gauge("hotstuff.answering", null, "1 if the replica responds, else 0", () => Report is null ? 0 : 1);
+        Gauge("hotstuff.ready", null, "1 if the replica is ready (/readyz), else 0", () => _health?.IsReady == true ? 1 : 0);
+        _meter.CreateObservableGauge(
+            "hotstuff.finding",
+            () => (_health?.Findings ?? []).Select(finding => new Measurement<long>(1, _replica, new("code", Names.Of(finding.Code)))),
+            unit: null,
+            "1 for each thing that is wrong with the replica; absent otherwise");
         Gauge("hotstuff.paused", null, "1 if an operator has paused the replica, else 0", () => node.IsPaused ? 1 : 0);
         Gauge("hotstuff.evidence", "{piece}", "Pieces of evidence that a replica signed conflicting messages", () => node.Evidence.Count);
         Gauge("hotstuff.ops_members", "{member}", "Visible members of the management cluster", () => node.Ops?.Members.Count ?? 0);
@@ -66,14 +70,12 @@ internal sealed class NodeMetrics : IDisposable
     /// <summary>Whether a collector is listening.</summary>
     public bool IsObserved => _answering.Enabled;
 
+    private NodeReport? Report => _health?.Report;
+
     public bool IsOfAnotherNode(Instrument instrument) =>
         instrument.Meter.Name == NodeInstruments.MeterName && instrument.Meter != _meter && instrument.Meter != NodeInstruments.Meter;
 
-    public async Task RefreshAsync()
-    {
-        (_report, var readiness) = await _observer.LookAsync();
-        _isReady = readiness.IsReady;
-    }
+    public async Task RefreshAsync() => _health = await _observer.LookAsync();
 
     public void Dispose() => _meter.Dispose();
 
@@ -114,12 +116,12 @@ internal sealed class NodeMetrics : IDisposable
         Gauge("hotstuff.max_faulty", "{validator}", "Faulty validators that are tolerated", () => node.Configuration.Committee.MaxFaulty);
         ValidatorGauge(
             ValidatorWorking,
-            "1 if the validator is connected and sends protocol messages, or is this replica and can vote, else 0",
-            (validator, report) => validator == node.Self ? ClusterHealth.Of(node, report).OwnProblem is null : report.Hears(validator));
+            "1 if the validator is connected and sends protocol messages, or is this replica and does its part, else 0",
+            findings => !findings.Any(finding => finding.PreventsWork));
         ValidatorGauge(
             ValidatorSlow,
             "1 if this replica finds the validator slow as a leader, else 0",
-            (validator, report) => report.Status.SlowValidators.Contains(validator));
+            findings => findings.Any(finding => finding.Code == ReplicaCondition.Slow));
         _meter.CreateObservableCounter(
             ValidatorUnpaid,
             () => node.Configuration.Committee.Validators.Select(one => Of(one, node.Counters.UnpaidBytesOf(one))),
@@ -128,10 +130,10 @@ internal sealed class NodeMetrics : IDisposable
 
         bool IsVoting() => node.Configuration.Committee.Contains(node.Self);
 
-        void ValidatorGauge(string name, string help, Func<Consensus.ReplicaId, NodeReport, bool> holds) => _meter.CreateObservableGauge(
+        void ValidatorGauge(string name, string help, Func<IReadOnlyList<Finding>, bool> holds) => _meter.CreateObservableGauge(
             name,
-            () => _report is { } last && IsVoting()
-                ? node.Configuration.Committee.Validators.Select(one => Flag(one, holds(one, last)))
+            () => _health is { Report: not null } last && IsVoting()
+                ? last.Validators.Select(one => Flag(one.Replica, holds(one.Findings)))
                 : [],
             unit: null,
             help);
@@ -232,7 +234,7 @@ internal sealed class NodeMetrics : IDisposable
         // The block is the value, because a label for it would add a series with each hang.
         _meter.CreateObservableGauge(
             HungHeight,
-            () => _report?.Status.Hung is { } hung ? [Of(hung.Height.Number, hung)] : Array.Empty<Measurement<long>>(),
+            () => Report?.Status.Hung is { } hung ? [Of(hung.Height.Number, hung)] : Array.Empty<Measurement<long>>(),
             unit: null,
             "The block of the request from which the state machine does not return; absent if there is none");
         _meter.CreateObservableGauge(
@@ -271,10 +273,10 @@ internal sealed class NodeMetrics : IDisposable
     private void ObserveQuotas(IOperatedNode node)
     {
         ReportGauge("hotstuff.storage_quota", "By", "The bytes that each member may store", report => report.Storage?.Quota);
-        _meter.CreateObservableGauge(StorageUsed, () => Used(_report?.Storage), "By", "The part of its storage quota that a member uses");
+        _meter.CreateObservableGauge(StorageUsed, () => Used(Report?.Storage), "By", "The part of its storage quota that a member uses");
         ReportGauge("hotstuff.history_quota", "By", "The bytes that each member may order per hour", report => report.HistoryUsage?.Quota);
         _meter.CreateObservableGauge(
-            HistoryUsed, () => Used(_report?.HistoryUsage), "By", "The part of its history quota that a member uses");
+            HistoryUsed, () => Used(Report?.HistoryUsage), "By", "The part of its history quota that a member uses");
 
         IEnumerable<Measurement<long>> Used(StateMachine.StorageUsage? usage)
         {
@@ -295,7 +297,7 @@ internal sealed class NodeMetrics : IDisposable
         IEnumerable<Measurement<long>> Each(Func<StateMachine.ResponseShare, long> value)
         {
             var names = node.Genesis.NamesIn(node.Configuration);
-            foreach (var share in _report?.Responses ?? [])
+            foreach (var share in Report?.Responses ?? [])
             {
                 var member = names.Of(share.Owner) ?? share.Owner;
                 yield return new(value(share), _replica, new("member", member), new("commands", share.Commands));
@@ -313,10 +315,10 @@ internal sealed class NodeMetrics : IDisposable
         ReportGauge(name, unit, description, report => value(report.Status));
 
     private void StatusCounter(string name, string unit, string description, Func<NodeStatus, double?> value) =>
-        _meter.CreateObservableCounter(name, () => Known(_report is { } report ? value(report.Status) : null), unit, description);
+        _meter.CreateObservableCounter(name, () => Known(Report is { } report ? value(report.Status) : null), unit, description);
 
     private void ReportGauge(string name, string? unit, string description, Func<NodeReport, double?> value) =>
-        _meter.CreateObservableGauge(name, () => Known(_report is { } report ? value(report) : null), unit, description);
+        _meter.CreateObservableGauge(name, () => Known(Report is { } report ? value(report) : null), unit, description);
 
     private IEnumerable<Measurement<T>> Known<T>(T? value)
         where T : struct => value is { } known ? [new(known, _replica)] : [];

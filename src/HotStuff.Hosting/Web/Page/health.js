@@ -1,19 +1,8 @@
 import { byId, setText } from './element.js';
-import { list, many, nameOf } from './words.js';
+import { list, nameOf } from './words.js';
 
 /** The node reports every second. After this many milliseconds without a report, its last verdict is no longer shown. */
 const STALE = 5_000;
-
-const HEADLINES = { healthy: 'Healthy', degraded: 'Degraded', noQuorum: 'Halted', stalled: 'Halted' };
-
-/** What a replica's state is called in the table, and in a sentence about one replica and about several. */
-export const CONDITIONS = {
-  working: ['working'],
-  disconnected: ['not connected', 'is not connected', 'are not connected'],
-  silent: ['connected, but silent', 'is connected, but sends nothing', 'are connected, but send nothing'],
-  equivocated: ['contradicted itself', 'has signed conflicting messages', 'have signed conflicting messages'],
-  notReady: ['not ready'],
-};
 
 /** The verdict at the top of the live page. It comes from the serving node alone, never from the unsigned frames of other replicas. */
 export class Health {
@@ -26,8 +15,8 @@ export class Health {
   /** @param {object} node the node's status */
   show(node) {
     this.reportedAt = performance.now();
-    const { verdict, tolerates } = node.health;
-    this.#render(verdict, HEADLINES[verdict], explain(node, this.cluster), `${tolerates} of ${this.cluster.f}`);
+    const { verdict, headline, tolerates } = node.health;
+    this.#render(verdict, headline, explain(node), `${tolerates} of ${this.cluster.f}`);
     setText(byId('epoch'), node.epoch);
     setText(byId('rules'), node.latestRulesVersion > node.rulesVersion ? `${node.rulesVersion} (${node.latestRulesVersion} installed)` : node.rulesVersion);
   }
@@ -53,21 +42,17 @@ export class Health {
   }
 }
 
-function explain({ id, health }, { quorum }) {
-  const working = health.replicas.filter(({ state }) => state === 'working').length;
-  const faults = Object.entries(CONDITIONS).flatMap(([state, [, one, several]]) => {
-    const names = health.replicas.filter((replica) => replica.state === state).map((replica) => nameOf(replica.id));
-    return one && names.length > 0 ? [`${list(names)} ${names.length === 1 ? one : several}.`] : [];
-  });
-  const slow = health.replicas.filter((replica) => replica.slow && replica.state === 'working').map((replica) => nameOf(replica.id));
-  if (slow.length > 0) faults.push(`${list(slow)} ${slow.length === 1 ? 'is slow as a leader' : 'are slow as leaders'}.`);
-  if (health.problem) faults.push(`${nameOf(id)} is not ready: ${health.problem}.`);
-  const margin = health.tolerates > 0 ? `The cluster tolerates ${many(health.tolerates, 'more fault')}.` : 'One more fault halts the cluster.';
-  const summary = {
-    healthy: `${working === 1 ? 'The only replica is' : `All ${working} replicas are`} working. ${margin}`,
-    degraded: margin,
-    noQuorum: `A commit needs ${many(quorum, 'working replica')}, and ${nameOf(id)} sees ${working}.`,
-    stalled: health.problem ? `${nameOf(id)} executes no commands.` : 'Commands have been waiting for a long time, and none was committed.',
-  };
-  return [summary[health.verdict], ...faults].join(' ');
+/** The verdict, and then each finding with the replicas that have it. All words come from the node. */
+function explain({ id, name, health }) {
+  const isValidator = health.replicas.some((replica) => replica.id === id);
+  const names = new Map();
+  for (const replica of isValidator ? health.replicas : [{ name, findings: health.findings }, ...health.replicas]) {
+    for (const line of replica.findings.map(withStep)) names.set(line, [...names.get(line) ?? [], replica.name]);
+  }
+  const summary = withStep(health);
+  return [summary[0].toUpperCase() + summary.slice(1), ...[...names].map(([line, all]) => `${list(all)}: ${line}`)].join(' ');
+}
+
+function withStep({ text, nextStep }) {
+  return nextStep ? `${text}; ${nextStep}.` : `${text}.`;
 }

@@ -1,5 +1,4 @@
 import { byId, setRows, setText } from './element.js';
-import { CONDITIONS } from './health.js';
 import { duration, idOf, list, nameOf, number } from './words.js';
 
 /** The table of replicas. It shows their own reports if any arrive, and otherwise what the serving node has seen of each. */
@@ -54,8 +53,8 @@ export class Replicas {
   }
 }
 
-function conditionOf({ state, slow }) {
-  return slow && state === 'working' ? 'working, but slow' : CONDITIONS[state][0];
+function conditionOf({ findings }) {
+  return findings.map(({ text }) => text).join('; ') || 'working';
 }
 
 /** Explains why replicas that work have no lane. */

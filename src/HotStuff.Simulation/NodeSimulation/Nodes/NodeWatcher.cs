@@ -13,9 +13,10 @@ internal sealed class NodeWatcher(NodeWorld world, SimulatedProcess process, Rep
         {
             await process.Delay(process.Machine.Dice.Between(TimeSpan.Zero, world.Plan.Healed));
             await ReadFramesAsync(process.Machine.Dice.Between(1, 5));
-            var (report, readiness) = await _observer.LookAsync();
+            var health = await _observer.LookAsync();
+            var report = health.Report;
             if (report?.Status.DivergedAt is not null)
-                world.Fail(Checks.EqualStates, $"{node.Self} is not ready: {readiness.Reason}");
+                world.Fail(Checks.EqualStates, $"{node.Self} is not ready: {health.Reason}");
             foreach (var block in _observer.Blocks().Where(block => block.State == BlockState.Committed))
             {
                 if (world.Chain.Find(block.Height) is { } committed && committed.Id != block.Id)

@@ -23,18 +23,6 @@ public sealed class ForeignPeerTests : ActorTests
         Assert.Equal(expected.Select(message => WireEncoder.Encode(message, token: 2).Bytes), ReceiveN(3).Select(frame => ((OutboundFrame)frame).Bytes));
     }
 
-    [Fact]
-    public void A_node_says_that_it_may_have_missed_a_restore_while_more_than_f_validators_are_present_in_another_history()
-    {
-        var epochs = Start(Chain.First);
-
-        Assert.StartsWith("r1, r2 are in another history: ", DisputeWith([1, 2, 4], gone: 4), StringComparison.Ordinal);
-        Assert.Null(DisputeWith([1, 2, 4], gone: 2));
-
-        string? DisputeWith(int[] foreign, int gone) => epochs.DisputeWith(ForkedChain.Peers(
-            link => link with { IsForeign = foreign.Contains(link.Address.Replica.Index), IsDisconnected = link.Address.Replica.Index == gone }));
-    }
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -29,14 +29,14 @@ public sealed class OperatedNodeTests
         Assert.All(blocks.Zip(blocks.Skip(1)).Where(pair => pair.Second.State == BlockState.Committed), pair => Assert.Equal(pair.Second.Id, pair.First.Parent));
         Assert.Single(node.Blocks(1));
 
-        await Eventually.Holds(async () => await HealthAsync() == (HealthVerdict.Healthy, 1));
+        await Eventually.Holds(async () => await HealthAsync() == (VerdictCode.Healthy, 1));
         await nodes.Nodes[3].StopAsync();
-        await Eventually.Holds(async () => await HealthAsync() == (HealthVerdict.Degraded, 0));
+        await Eventually.Holds(async () => await HealthAsync() == (VerdictCode.Degraded, 0));
 
-        async Task<(HealthVerdict, int)> HealthAsync()
+        async Task<(VerdictCode, int)> HealthAsync()
         {
-            var health = ClusterHealth.Of(node, await node.ReportAsync(withDigest: false, bound.Token));
-            return (health.Verdict, health.Tolerates);
+            var verdict = NodeHealth.Of(node, await node.ReportAsync(withDigest: false, bound.Token)).Verdict;
+            return (verdict.Code, verdict.Tolerates);
         }
     }
 

@@ -62,13 +62,13 @@ public sealed class BlankStartTests
         await BlankReasonOfAsync(await nodes.StartAsync(0));
     }
 
-    private static async Task<Readiness> ReadinessOfAsync(IOperatedNode node) => Readiness.Of(node, await node.ReportAsync(false, default));
+    private static async Task<NodeHealth> HealthOfAsync(IOperatedNode node) => NodeHealth.Of(node, await node.ReportAsync(false, default));
 
-    private static Task AssertReadyAsync(IOperatedNode node) => Eventually.Holds(async () => (await ReadinessOfAsync(node)).IsReady);
+    private static Task AssertReadyAsync(IOperatedNode node) => Eventually.Holds(async () => (await HealthOfAsync(node)).IsReady);
 
     private static async Task<string?> BlankReasonOfAsync(IOperatedNode node)
     {
-        await Eventually.Holds(async () => (await ReadinessOfAsync(node)).Condition == ReplicaCondition.Blank);
-        return (await ReadinessOfAsync(node)).Reason;
+        await Eventually.Holds(async () => (await HealthOfAsync(node)).Findings is [{ Code: ReplicaCondition.Blank }, ..]);
+        return (await HealthOfAsync(node)).Findings[0].ToString();
     }
 }

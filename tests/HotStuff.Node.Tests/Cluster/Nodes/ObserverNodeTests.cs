@@ -31,7 +31,7 @@ public sealed class ObserverNodeTests
         await Eventually.Holds(async () => (await observer.ReportAsync(false, default)).Status.PeersProven == 0);
         Assert.False(await IsReadyAsync(observer));
         // The validators may cut it off before it learns of the epoch.
-        Assert.Matches("^(it was removed from the chain|0 peers)", Readiness.Of(observer, await observer.ReportAsync(false, default)).Reason);
+        Assert.Matches("^(removed from the chain|connected to too few replicas \\(0)", NodeHealth.Of(observer, await observer.ReportAsync(false, default)).Reason);
     }
 
     [Fact]
@@ -96,5 +96,5 @@ public sealed class ObserverNodeTests
         await Eventually.Holds(() => next.Configuration.Validators.All(one => next.Describes(nodes.Nodes[one.Replica.Index].Configuration)));
     }
 
-    private static async Task<bool> IsReadyAsync(ReplicaNode node) => Readiness.Of(node, await node.ReportAsync(false, default)).IsReady;
+    private static async Task<bool> IsReadyAsync(ReplicaNode node) => NodeHealth.Of(node, await node.ReportAsync(false, default)).IsReady;
 }

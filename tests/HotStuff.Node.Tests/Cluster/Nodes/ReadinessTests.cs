@@ -71,11 +71,11 @@ public sealed class ReadinessTests
 
     private static async Task AssertNoQuorumWithAsync(ReplicaNode node, ReplicaId onlyPeer)
     {
-        await Eventually.Holds(async () => (await node.ReportAsync(withDigest: false, default)).Peers.Keys.SequenceEqual([onlyPeer]));
+        await Eventually.Holds(async () => (await node.ReportAsync(withDigest: false, default)).Connected.SequenceEqual([onlyPeer]));
 
         var report = await node.ReportAsync(withDigest: false, default);
 
         Assert.Equal(0, report.Status.PeersProven);
-        Assert.Equal(ReplicaCondition.TooFewPeers, Readiness.Of(node, report).Condition);
+        Assert.Equal(ReplicaCondition.TooFewPeers, NodeHealth.Of(node, report).Findings[0].Code);
     }
 }

@@ -50,7 +50,7 @@ public sealed class SignerEpochTests
         File.Move($"{keyFile}.epoch-0", keyFile);
         using var restored = SignerServer.Start(options, _ => { });
         await Eventually.Holds(async () =>
-            (await observer.LookAsync()).Readiness.Reason?.Contains("lacks the keys of the current epoch",
+            (await observer.LookAsync()).Reason?.Contains("lacks the keys of the current epoch",
                 StringComparison.Ordinal) == true);
         File.Move($"{keyFile}.away", keyFile, overwrite: true);
         await Eventually.Holds(() => signer.Link.Problem is null);

@@ -24,7 +24,7 @@ public sealed class WrongKeyTests
 
         var report = await node.ReportAsync(withDigest: false, default);
         Assert.Equal(0, report.Status.PeersProven);
-        Assert.Equal(ReplicaCondition.TooFewPeers, Readiness.Of(node, report).Condition);
+        Assert.Equal(ReplicaCondition.TooFewPeers, NodeHealth.Of(node, report).Findings[0].Code);
     }
 
     [Theory]

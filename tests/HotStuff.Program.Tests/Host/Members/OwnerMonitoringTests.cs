@@ -65,7 +65,7 @@ public sealed class OwnerMonitoringTests : IAsyncLifetime, IDisposable
         var status = await Tool.RunAsync("status", "--genesis", _owners.Genesis, "--json", file);
 
         Assert.Contains("the chain is halted", status.FailedWith(1), StringComparison.Ordinal);
-        Assert.Matches(@"(?s)^Halted: .*r1 \(beta\): paused by an operator.*r3 \(gamma\): no answer.*r3 \(gamma\) .*unreachable", status.Output);
+        Assert.Matches(@"(?s)^Halted: .*r1 \(beta\): an operator paused it.*r3 \(gamma\): no answer.*r3 \(gamma\) .*unreachable", status.Output);
         Assert.Matches(@"r3 \(gamma\): no answer \(.+\); if stopped, read the end of the log", status.Output);
         var gamma = JsonNode.Parse(await File.ReadAllTextAsync(file))![3]!;
         Assert.Equal("gamma no_answer halted", $"{gamma["member"]} {gamma["condition"]} {gamma["verdict"]}");

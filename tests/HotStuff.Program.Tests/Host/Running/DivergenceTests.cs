@@ -32,8 +32,8 @@ public sealed class DivergenceTests : IDisposable
             var status = await Tool.RunAsync("status", "--genesis", _directory.File("genesis.json"), "--json", _directory.File("status.json"));
 
             Assert.Equal(1, status.ExitCode);
-            Assert.Matches(@"^hotstuff: r2 diverged at block \d+: see ", Assert.Single(status.ErrorLines));
-            Assert.Matches(@"^\W*r2 .* \d+ diverged", Assert.Single(status.Output.Split('\n'), line => line.Contains("diverged", StringComparison.Ordinal)));
+            Assert.Matches(@"^hotstuff: r2: diverged from other replicas at block \d+", Assert.Single(status.ErrorLines));
+            Assert.Matches(@"^\W*r2 .* \d+ diverged", Assert.Single(status.Output.Split('\n'), line => line.Contains("diverged", StringComparison.Ordinal) && !line.Contains("r2:", StringComparison.Ordinal)));
             using var json = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("status.json")));
             Assert.Equal(
                 [JsonValueKind.Null, JsonValueKind.Null, JsonValueKind.Number, JsonValueKind.Null],

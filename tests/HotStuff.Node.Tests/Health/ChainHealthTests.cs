@@ -1,11 +1,10 @@
-using HotStuff.Client;
 using HotStuff.Client.Sessions;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using static HotStuff.Client.ReplicaCondition;
 
-namespace HotStuff.Host.Tests;
+namespace HotStuff.Client.Tests;
 
 /// <summary>The verdict of <c>hotstuff status</c>, from answers as they arrive on the wire.</summary>
 public sealed class ChainHealthTests
@@ -21,7 +20,7 @@ public sealed class ChainHealthTests
         var first = Of(busy, busy, busy, busy).Chain;
         var later = first with { Replicas = [.. first.Replicas.Select(one => one! with { Executed = new Height(50) })] };
 
-        Assert.Equal(ChainVerdict.Unknown, new ChainHealth(later, Names, first).Verdict);
+        Assert.Equal(VerdictCode.Unknown, new ChainHealth(later, Names, first).Verdict.Code);
     }
 
     [Fact]
@@ -67,13 +66,34 @@ public sealed class ChainHealthTests
     }
 
     [Fact]
-    public void Missing_connections_are_blamed_on_the_network_only_if_a_quorum_runs()
+    public void A_replica_of_0_6_0_is_understood_by_its_condition_and_its_older_fields()
     {
-        var (few, none) = (new StatusReply(Says(TooFewPeers)) { PeersProven = 1 }, new StatusReply(Says(TooFewPeers)) { PeersProven = 0 });
+        var diverged = new StatusReply(Says(Paused)) { Stopping = true, DivergedAt = 7 };
 
-        Assert.Matches(@"^  r3 \(gamma\): connected to too few replicas \(0 of 3\); .*firewalls", Of(few, few, null, none).Lines().Last());
-        Assert.Contains("  r0, r1: connected to too few replicas", Of(few, few, null, null).Lines());
+        Assert.Equal([new(Stopping), new(Diverged, 7), new(Paused)], WireValues.Status(default, diverged).Findings.ToList());
+        Assert.StartsWith("  r3 (gamma): connected to too few replicas; ", Of(Good, Good, Good, Says(TooFewPeers)).Lines().Last(), StringComparison.Ordinal);
+        Assert.Equal("  r3 (gamma): not ready; the log says why", Of(Good, Good, Good, Says((ReplicaCondition)13)).Lines().Last());
     }
+
+    [Fact]
+    public void A_caller_that_lacks_a_code_still_learns_whether_the_replica_votes()
+    {
+        var good = WireValues.Status(default, Good);
+        var later = new StatusReply(Says((ReplicaCondition)999)) { Findings = { new StatusFinding { Code = 999 }, new StatusFinding { Code = 998 } } };
+
+        Assert.Equal((uint)Ready, WireValues.ToWire(0, good with { Findings = [new(GatewayDenied)] }).Condition);
+        Assert.Equal((uint)Paused, WireValues.ToWire(0, good with { Findings = [new(GatewayDenied), new(Paused)] }).Condition);
+        Assert.Equal([new(NotReady)], WireValues.Status(default, later).Findings.ToList());
+    }
+
+    [Fact]
+    public void A_liar_gets_one_line_for_each_code_whatever_its_numbers() => Assert.All((long[])[long.MinValue, 0, long.MaxValue], number =>
+    {
+        var liar = new StatusReply(Good);
+        liar.Findings.AddRange(Enumerable.Range(0, 10_000).Select(i => new StatusFinding { Code = (uint)i % 29, Value = number, Limit = i }));
+
+        Assert.InRange(Of(Good, Good, Good, liar).Lines().Count(), 20, 29);
+    });
 
     [Fact]
     public void An_epoch_without_a_quorum_names_the_new_validator_to_start()
@@ -81,7 +101,7 @@ public sealed class ChainHealthTests
         var epochs = new Cluster.Tests.NamedKeys().After("-3a 4a");
         var up = WireValues.Status(default, new StatusReply(Good) { Epoch = 2 });
 
-        Assert.Equal(["  r4 is a new validator in epoch 2: if it has never run, start it with that epoch's file"], Advice(up, up, null, null));
+        Assert.Equal(["  r4: a new validator in epoch 2; if it has never run, start it with that epoch's file"], Advice(up, up, null, null));
         Assert.Empty(Advice(up, up, up, null));
         Assert.Empty(Advice(null, null, null, null));
 
@@ -107,8 +127,9 @@ public sealed class ChainHealthTests
 
         Assert.Equal(
             [
+                "  r0: the clock is at least 60 s behind this machine's; either side may be wrong, so synchronize all clocks",
                 "  r2: the clock is at least 570 s ahead of this machine's; either side may be wrong, so synchronize all clocks",
-                "  r0, r3 (gamma): the clock is at least 11 s behind this machine's; either side may be wrong, so synchronize all clocks",
+                "  r3 (gamma): the clock is at least 11 s behind this machine's; either side may be wrong, so synchronize all clocks",
             ],
             Clocks(At(-60), At(0), At(600), At(-11)));
         Assert.Empty(Clocks(At(-10), At(40), Says(Recovering), null));
@@ -123,11 +144,11 @@ public sealed class ChainHealthTests
 
     [Fact]
     public void Every_problem_halts_the_chain_if_more_than_f_report_it_and_none_does_if_f_report_it() =>
-        Assert.All(Enum.GetValues<ReplicaCondition>().Except([Ready, NoAnswer, NoProgress]).Append((ReplicaCondition)999), problem =>
+        Assert.All(Enum.GetValues<ReplicaCondition>().Where(code => code is > Ready and < Disconnected && new Finding(code).Impact >= Impact.Stuck).Append((ReplicaCondition)999), problem =>
         {
             Assert.StartsWith("the chain is halted", Of(Good, Good, Says(problem), Says(problem)).Failure(), StringComparison.Ordinal);
-            Assert.Equal(ChainVerdict.Degraded, Of(Good, Good, Good, Says(problem)).Verdict);
-            Assert.Null(Of(Good, Good, Good, Says(problem)).Failure());
+            Assert.Equal(VerdictCode.Degraded, Of(Good, Good, Good, Says(problem)).Verdict.Code);
+            Assert.Equal(problem == Diverged, Of(Good, Good, Good, Says(problem)).Failure() is not null);
         });
 
     [Fact]
@@ -137,8 +158,8 @@ public sealed class ChainHealthTests
     [Fact]
     public void Replicas_that_only_the_caller_cannot_reach_are_no_halt()
     {
-        Assert.Equal(ChainVerdict.Unknown, Of(Good, Good, null, null).Verdict);
-        Assert.Equal(ChainVerdict.Halted, Of(Says(TooFewPeers), Good, null, null).Verdict);
+        Assert.Equal(VerdictCode.Unknown, Of(Good, Good, null, null).Verdict.Code);
+        Assert.Equal(VerdictCode.NoQuorum, Of(Says(TooFewPeers), Good, null, null).Verdict.Code);
         Assert.NotNull(Of(Good, Good, Says(NoAnswer), Says(NoAnswer)).Failure());
     }
 
@@ -150,11 +171,11 @@ public sealed class ChainHealthTests
             var first = Of(busy, busy, busy, busy).Chain;
             var later = first with { Replicas = [.. first.Replicas.Select(one => one! with { Executed = new Height(1), CommandsExecuted = 1 })] };
 
-            Assert.True(Since(first) is { Verdict: ChainVerdict.Unknown, MayImprove: true });
+            Assert.True(Since(first) is { Verdict.Code: VerdictCode.Unknown, MayImprove: true });
             Assert.StartsWith("the chain makes no progress", Since(first).Failure(), StringComparison.Ordinal);
-            Assert.True(Since(later) is { Verdict: ChainVerdict.Healthy, MayImprove: false });
-            Assert.Equal(ChainVerdict.Degraded, Since(Of(Good, Good, Good, busy).Chain).Verdict);
-            Assert.Equal(ChainVerdict.Unknown, Since(Of(busy, busy, busy, Says(Stalled)).Chain).Verdict);
+            Assert.True(Since(later) is { Verdict.Code: VerdictCode.Healthy, MayImprove: false });
+            Assert.Equal(VerdictCode.Degraded, Since(Of(Good, Good, Good, busy).Chain).Verdict.Code);
+            Assert.Equal(VerdictCode.Unknown, Since(Of(busy, busy, busy, Says(Stalled)).Chain).Verdict.Code);
 
             ChainHealth Since(ChainStatus now) => new(now, Names, first);
         });
@@ -173,7 +194,7 @@ public sealed class ChainHealthTests
 
         Assert.Equal(
             ["  r0, r1: the command Pay of beta at block 22 does not return", "  r2: the command x?run?this of beta at block 22 does not return"],
-            Of(hung, hung, liar, Good).Lines().Skip(1));
+            Of(hung, hung, liar, Good).Lines().Skip(1).Select(line => line.Split(';')[0]));
         Assert.Contains("halted: see \"A request hangs", Of(hung, hung, Good, Good).Failure(), StringComparison.Ordinal);
         Assert.Contains("Nothing is committed", Of(liar, null, Good, Good).Failure(), StringComparison.Ordinal);
 

@@ -7,7 +7,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Laboratory;
 
 /// <summary>Waits for replicas to serve clients and connect to each other.</summary>
-internal static class Readiness
+internal static class ClusterStart
 {
     private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(1);
 
@@ -37,15 +37,15 @@ internal static class Readiness
                 new ClientOptions { Genesis = genesis }, includeDigest: false, timeout, cancellation: cancellationToken);
             // Replicas that joined later are started by hand, so only the remaining original ones can be expected.
             var left = genesis.Committee.Validators.Count(id => !epoch.Committee.Contains(id));
-            var quorum = Math.Min(epoch.Committee.Quorum, genesis.Committee.Quorum - left);
-            if (answers.Count(answer => answer?.Condition == ReplicaCondition.Blank) > epoch.Committee.Size - epoch.Committee.OneHonest)
+            var awaitsPeers = genesis.Committee.Size - left >= epoch.Committee.Quorum + mayMiss;
+            if (answers.Count(answer => answer?.Has(ReplicaCondition.Blank) == true) > epoch.Committee.Size - epoch.Committee.OneHonest)
             {
                 throw new ProblemException(
                     "the replicas have run before, but their data is missing: put the data directories back, restore the chain "
                     + "(docs/operate/restore.md), or delete the cluster's folder to begin a new chain");
             }
 
-            var unready = epoch.Committee.Validators.Where((id, i) => members.Contains(id) && !IsReady(answers[i], quorum)).ToArray();
+            var unready = epoch.Committee.Validators.Where((id, i) => members.Contains(id) && !IsUp(answers[i], awaitsPeers)).ToArray();
             var hopeless = unready.Select(problem).OfType<string>().ToList();
             if (hopeless.Count > mayMiss)
                 throw new ProblemException(hopeless[0]);
@@ -66,8 +66,9 @@ internal static class Readiness
             await polling.PauseAsync($"no operator commands on port {port}");
     }
 
-    /// <summary>Whether a replica responds, is not stopping, and forms a quorum with its authenticated peers.</summary>
-    public static bool IsReady(NodeStatus? status, int quorum) => status is { IsStopping: false } && status.PeersProven >= quorum - 1;
+    /// <summary>Whether a replica has joined its peers. Other findings may need an operator, so a start does not wait for them.</summary>
+    public static bool IsUp(NodeStatus? status, bool awaitsPeers = true) =>
+        status is not null && !status.Has(ReplicaCondition.Stopping) && !(awaitsPeers && status.Has(ReplicaCondition.TooFewPeers));
 }
 
 /// <summary>Polls other processes until a condition holds or a timeout expires.</summary>

@@ -1,47 +1,48 @@
 using System.Collections.Concurrent;
+using static HotStuff.Client.ReplicaCondition;
 
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>The reasons that <c>/readyz</c> reports are also logged, for later analysis.</summary>
-public sealed class ReadinessLogTests : Akka.TestKit.Xunit2.TestKit
+public sealed class HealthLogTests : Akka.TestKit.Xunit2.TestKit
 {
-    private static readonly Readiness Slow = new($"its clock is {15} s behind those of the others");
+    private static readonly Finding[] Late = [new(WrongClock, -15)];
 
     // In these tests a log line arrives within microseconds.
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(50);
 
-    private readonly ReadinessLog _log;
+    private readonly HealthLog _log;
 
-    public ReadinessLogTests() => _log = new ReadinessLog(observer: null!, Sys.Log, TimeProvider.System);
+    public HealthLogTests() => _log = new HealthLog(observer: null!, Sys.Log, TimeProvider.System);
 
     [Fact]
     public void A_readiness_problem_is_logged_when_it_starts_and_when_it_ends()
     {
-        EventFilter.Warning("not ready: its clock is 15 s behind those of the others").ExpectOne(() => Note(Slow, Slow, Slow));
-        EventFilter.Warning().Expect(0, Moment, () => Note(new Readiness($"its clock is {16} s behind those of the others"), Slow));
-        EventFilter.Info("ready again").ExpectOne(() => Note(Readiness.Ready, Readiness.Ready, Readiness.Ready));
-        EventFilter.Warning(contains: "15 s").ExpectOne(() => Note(Slow, Slow));
+        EventFilter.Warning(start: "not ready: the clock is 15 s behind").ExpectOne(() => Note(Late, Late, Late));
+        EventFilter.Warning().Expect(0, Moment, () => Note([new(WrongClock, -16)], Late));
+        EventFilter.Info("ready again").ExpectOne(() => Note([], [], []));
+        EventFilter.Warning(contains: "15 s").ExpectOne(() => Note(Late, Late));
     }
 
     [Fact]
     public void A_new_reason_is_logged_in_a_new_line()
     {
-        Note(Slow, Slow);
-        var lonely = new Readiness($"{1} peers have proven who they are, {2} are needed");
+        Note(Late, Late);
+        Finding[] lonely = [.. Late, new(TooFewPeers, 1, 2)];
 
-        EventFilter.Warning("not ready: 1 peers have proven who they are, 2 are needed").ExpectOne(() => Note(lonely, lonely));
+        EventFilter.Warning(start: "not ready: ").ExpectOne(() => Note(lonely, lonely));
     }
 
     [Fact]
     public void A_problem_that_is_over_at_the_next_check_is_not_logged()
     {
-        EventFilter.Warning().Expect(0, Moment, () => Note(Slow, Readiness.Ready, Slow, Readiness.Ready));
-        EventFilter.Info().Expect(0, Moment, () => Note(Readiness.Ready, Readiness.Ready));
+        EventFilter.Warning().Expect(0, Moment, () => Note(Late, [], Late, []));
+        EventFilter.Info().Expect(0, Moment, () => Note([], []));
     }
 
     [Fact]
     [Trait("Run", "long")]
-    public async Task Replicas_whose_commands_wait_without_a_commit_are_not_ready_and_log_it()
+    public async Task With_two_of_four_paused_no_replica_is_ready_in_its_log_for_its_operator_or_for_a_client()
     {
         var lines = new BlockingCollection<string>();
         await using var nodes = new TestNodes(4) { Log = new ActorLog((_, text) => lines.Add(text)) };
@@ -55,9 +56,19 @@ public sealed class ReadinessLogTests : Akka.TestKit.Xunit2.TestKit
         nodes.Nodes[2].Pause();
         nodes.Nodes[3].Pause();
         await Assert.ThrowsAsync<HotStuffClientException>(() => client.SubmitAsync(KeyValueCommand.Put("k"u8, "w"u8)).AsTask());
-        Assert.Contains(Until("not ready: commands have waited"), line => line.EndsWith("and nothing was committed", StringComparison.Ordinal));
+        Assert.Contains(Until("not ready: commands have waited"), line => line.Contains("and nothing was committed", StringComparison.Ordinal));
         // The line is from the replica that has held the command longest, and the client picks its gateways at random.
         Assert.NotNull(await StallOf(nodes.Nodes[0]) ?? await StallOf(nodes.Nodes[1]));
+
+        var chain = await HotStuffClient.AskStatusAsync(new ClientOptions { Genesis = nodes.Genesis }, false, TimeSpan.FromSeconds(10));
+        var status = new ChainHealth(chain, Consensus.OwnerNames.None);
+        Assert.Equal("Halted: 0 of 4 replicas are ready, and a commit needs 3.", status.Lines().First());
+        foreach (var (index, node) in nodes.Nodes)
+        {
+            var own = NodeHealth.Of(node, await node.ReportAsync(withDigest: false, CancellationToken.None));
+            Assert.Equal((index < 2 ? SilentPeers : Paused, status.Verdict.Text), (own.Findings[0].Code, own.Verdict.Text));
+            Assert.Equal(own.Findings[0], status.FindingsOf(node.Self, chain.Replicas[index])[0]);
+        }
 
         nodes.Nodes[2].Resume();
         nodes.Nodes[3].Resume();
@@ -77,7 +88,7 @@ public sealed class ReadinessLogTests : Akka.TestKit.Xunit2.TestKit
         }
     }
 
-    private void Note(params ReadOnlySpan<Readiness> looks)
+    private void Note(params ReadOnlySpan<Finding[]> looks)
     {
         foreach (var look in looks)
             _log.Note(look);

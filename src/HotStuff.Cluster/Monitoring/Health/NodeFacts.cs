@@ -1,0 +1,38 @@
+using HotStuff.Client;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
+
+namespace HotStuff.Cluster;
+
+/// <summary>All that a node's health depends on, at one moment.</summary>
+/// <param name="Self">The replica.</param>
+/// <param name="Epoch">Its current epoch.</param>
+/// <param name="Names">The owners' names in that epoch.</param>
+/// <param name="Report">The answer of its actors; null if there was none in time.</param>
+internal sealed record NodeFacts(ReplicaId Self, EpochConfiguration Epoch, OwnerNames Names, NodeReport? Report)
+{
+    public bool IsRunning { get; init; } = true;
+
+    public bool IsPaused { get; init; }
+
+    public bool IsRemoved { get; init; }
+
+    /// <inheritdoc cref="IOperatedNode.WouldMoveToDisk"/>
+    public bool WouldMoveToDisk { get; init; }
+
+    /// <inheritdoc cref="IOperatedNode.SignerProblem"/>
+    public string? SignerProblem { get; init; }
+
+    /// <inheritdoc cref="GatewayHealth.Findings"/>
+    public IReadOnlyList<Finding> Gateway { get; init; } = [];
+
+    public static NodeFacts Of(IOperatedNode node, NodeReport? report) => new(node.Self, node.Configuration, node.Owners, report)
+    {
+        IsRunning = !node.ConsensusSystem.WhenTerminated.IsCompleted,
+        IsPaused = node.IsPaused,
+        IsRemoved = node is IEpochNode { IsRemoved: true },
+        WouldMoveToDisk = node.WouldMoveToDisk,
+        SignerProblem = node.SignerProblem,
+        Gateway = node.Gateway.Findings,
+    };
+}
