@@ -79,12 +79,27 @@ internal sealed record ValueDirectories(string ContentRoot, string Data, string 
                 .Select(path => IsWithin(path, ContentRoot) ? Path.GetRelativePath(ContentRoot, path) : path);
             var text = string.Concat(paths.Select(path => FormattableString.Invariant($"{Chain}\t{self}\t{replica}\t{path}\n")));
             foreach (var directory in replica is null ? [Root] : new[] { Root, Data })
-                DurableFile.Create(Path.Combine(directory, Note), Encoding.UTF8.GetBytes(text), overwrite: true);
+                WriteNote(directory, text);
         }
     }
 
     private static FileStream Lock(string directory) =>
         PrivateFiles.Open(Path.Combine(directory, "lock"), FileMode.OpenOrCreate, FileShare.None);
+
+    /// <summary>It takes no exclusive lock, because the directory may be copied at any time.</summary>
+    private static void WriteNote(string directory, string text)
+    {
+        var path = Path.Combine(directory, Note);
+        if (File.Exists(path) && File.ReadAllText(path) == text)
+            return;
+        using (var draft = PrivateFiles.Open($"{path}.new", FileMode.Create, FileShare.Read, bufferSize: 0))
+        {
+            draft.Write(Encoding.UTF8.GetBytes(text));
+            DurableFile.Flush(draft.SafeFileHandle);
+        }
+
+        File.Move($"{path}.new", path, overwrite: true);
+    }
 
     private static bool IsOf(string self, string folder) =>
         Path.GetFileName(folder).StartsWith(Holder.FolderOf(self, ""), StringComparison.Ordinal);
