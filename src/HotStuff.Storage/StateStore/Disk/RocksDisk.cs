@@ -158,6 +158,8 @@ internal sealed class RocksDisk(string directory, long cacheBytes) : IStateDisk
         + "level0_file_num_compaction_trigger=8;"
         // Each compaction of level 0 rewrites the level below it, so keep that level small. This size also limits level 0.
         + $"max_bytes_for_level_base={(ServesCommands ? "128M" : "512M")};"
+        // A compaction rewrites every file that it overlaps. With small files, rows that are added in key order leave the older ones alone.
+        + "target_file_size_base=8M; target_file_size_multiplier=3;"
         // One large fsync at the end of a file would delay the fsyncs of votes.
         + "bytes_per_sync=1M;"
         + further,
