@@ -1,4 +1,3 @@
-using System.Reflection.PortableExecutable;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
 
@@ -49,9 +48,8 @@ public sealed partial class PackageTests(PackageFolder folder)
     public void The_installed_tool_is_precompiled_in_a_release_build()
     {
         var installed = Directory.GetFiles(Path.GetDirectoryName(folder.Program)!, "HotStuff.Cluster.dll", SearchOption.AllDirectories);
-        using var assembly = new PEReader(File.OpenRead(Assert.Single(installed)));
 
-        Assert.True(assembly.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size > 0);
+        Assert.True(PrecompiledLibraryTests.IsPrecompiled(Assert.Single(installed)));
     }
 
     [Fact]
@@ -84,8 +82,9 @@ public sealed partial class PackageTests(PackageFolder folder)
     }
 
     [Fact]
-    public void No_package_imports_a_build_file_into_a_project() =>
-        Assert.DoesNotContain(folder.Packages.SelectMany(folder.FilesOf), file => file.StartsWith("build", StringComparison.Ordinal));
+    public void The_only_build_file_that_packages_import_is_the_one_for_precompiled_libraries() => Assert.Equal(
+        ["buildTransitive/HotStuff.Hosting.targets"],
+        folder.Packages.SelectMany(folder.FilesOf).Where(file => file.StartsWith("build", StringComparison.Ordinal)));
 
     [Fact]
     public async Task The_program_of_the_readme_runs_a_replica_with_the_default_runtime_settings()
