@@ -6,16 +6,16 @@ using HotStuff.Typed;
 
 namespace HotStuff.Benchmarks;
 
-/// <summary>Four replicas of samples/Auctions, on the default chain of keygen. HTTP requests go to all four.</summary>
+/// <summary>Replicas of samples/Auctions, on the default chain of keygen. HTTP requests go to all of them.</summary>
 internal sealed class AuctionService(ComparisonOptions options, CancellationToken cancellation) : Contender(cancellation)
 {
-    private const int Replicas = 4;
-
     private static readonly OpenLot Vase = new("vase", LeastCents: 1, Seconds: 86_400);
 
     private HotStuffClient? _connection;
     private TypedClient _house = null!;
     private Lot[] _lots = [];
+
+    public int Replicas { get; init; } = 4;
 
     public Task CreateChainAsync()
     {

@@ -64,13 +64,14 @@ internal sealed class Comparison(ComparisonOptions options, CancellationToken ca
     {
         var parts = Array.ConvertAll<string, Func<Task>>(options.Parts.Split(','), part => part switch
         {
+            "start" => MeasureStartAsync,
             "service" => MeasureServiceAsync,
             "settlement" => MeasureSettlementAsync,
             "engine" => () => MeasureEngineAsync(distanceMs: null),
             "distant" => () => MeasureEngineAsync(distanceMs: 100),
             "store" => MeasureStoreAsync,
             "rows" => () => BulkRows.MeasureAsync(100_000, withManyKeys: false, (name, ms) => _table.Add($"table on disk, {name}: CPU ms", ms)),
-            _ => throw new FormatException($"--parts has '{part}'; allowed: service, settlement, engine, distant, store, rows"),
+            _ => throw new FormatException($"--parts has '{part}'; allowed: start, service, settlement, engine, distant, store, rows"),
         });
         foreach (var part in parts)
             await part();
@@ -81,13 +82,25 @@ internal sealed class Comparison(ComparisonOptions options, CancellationToken ca
             _table.WriteTo(file, caption);
     }
 
+    // A lone replica waits for no peer, and shares the cores with none.
+    private async Task MeasureStartAsync()
+    {
+        for (var round = 0; round < options.Rounds; round++)
+        {
+            await using var service = new AuctionService(options, cancellation) { Replicas = 1 };
+            await service.CreateChainAsync();
+            _table.Add("start of one replica, until a command is acknowledged: s", await TimeToStartAsync(service));
+            _table.Add("start of one replica: CPU s", service.Servers.MeanCpu.TotalSeconds);
+        }
+    }
+
     private async Task MeasureServiceAsync()
     {
         await using var etcd = NewEtcd();
         await using var service = new AuctionService(options, cancellation);
         var etcdStart = await StartAsync(etcd);
         await service.CreateChainAsync();
-        _table.Add("first start, until a command is acknowledged: s", await TimeToStartAsync(service), etcdStart);
+        _table.Add("first start of all servers, until a command is acknowledged: s", await TimeToStartAsync(service), etcdStart);
         await service.ConnectAsync();
 
         var rate = await _loads.ThroughputAsync(service.WriteAsync, 512, TimeSpan.FromSeconds(options.Sustain));

@@ -15,8 +15,8 @@ internal sealed record ComparisonOptions
     /// <summary>The executable of etcd; empty to measure without it.</summary>
     public string Etcd { get; init; } = "";
 
-    /// <summary>Which of service, settlement, engine, distant, store and rows to measure, separated by commas.</summary>
-    public string Parts { get; init; } = "service,settlement,engine,distant,store,rows";
+    /// <summary>Which of start, service, settlement, engine, distant, store and rows to measure, separated by commas.</summary>
+    public string Parts { get; init; } = "start,service,settlement,engine,distant,store,rows";
 
     public int Rounds { get; init; } = 3;
 
