@@ -56,6 +56,9 @@ internal readonly struct ChainFormat(bool signedCommands, bool batchDigests, int
     /// <summary>The responses to a typed state machine's ordered reads are kept for retries, and so are replicated state.</summary>
     public bool KeepsReads => typedFormat < 4;
 
+    /// <summary>Replicas forget the results that a client has acknowledged.</summary>
+    public bool ForgetsAcknowledgedResults => typedFormat >= 5;
+
     /// <summary>A typed state machine spreads the new indexes and the migrations of a version over many blocks.</summary>
     public bool BeginsVersionsInSteps => typedFormat >= 3;
 

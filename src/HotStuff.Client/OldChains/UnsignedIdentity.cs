@@ -1,5 +1,6 @@
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
+using HotStuff.StateMachine;
 
 namespace HotStuff.Client.Sessions;
 
@@ -13,7 +14,7 @@ internal sealed class UnsignedIdentity(ClientOptions options, ChainHeights heigh
     // The Hello has opened it.
     public override bool TryOpen(ReplicaId replica, Welcome welcome, FrameSender sender) => true;
 
-    public override OutstandingBatch Seal(Memory<byte> encoded, long firstSequence, int count, bool wantsReceipts, long now)
+    public override OutstandingBatch Seal(Memory<byte> encoded, long firstSequence, int count, BatchMarks marks, long now)
     {
         CommandBatch.WriteHeader(encoded.Span, Client, firstSequence, count, encoded.Length - CommandBatch.HeaderSize);
         return new OutstandingBatch(firstSequence, count, Message(encoded), now);

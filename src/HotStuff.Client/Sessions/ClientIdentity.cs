@@ -37,9 +37,9 @@ internal class ClientIdentity(ClientOptions options, ChainHeights heights) : IDi
         && sender.TrySend(FrameType.OpenSession, HandshakeMessages.OpenSession(Chain, replica, Signer, welcome.Nonce));
 
     /// <summary>Completes a batch with its commands at offset <see cref="BatchOverhead"/>.</summary>
-    public virtual OutstandingBatch Seal(Memory<byte> encoded, long firstSequence, int count, bool wantsReceipts, long now)
+    public virtual OutstandingBatch Seal(Memory<byte> encoded, long firstSequence, int count, BatchMarks marks, long now)
     {
-        var validUntil = ReceiptMark.ValidUntil(heights.Known.Number + Lifetime, wantsReceipts);
+        var validUntil = marks.ValidUntil(heights.Known.Number + Lifetime);
         var commands = CommandBatch.Sign(encoded.Span, Chain, Signer, firstSequence, count, validUntil);
         return new OutstandingBatch(firstSequence, count, Message(encoded), now) { Commands = commands, ValidUntil = validUntil };
     }
@@ -54,7 +54,7 @@ internal class ClientIdentity(ClientOptions options, ChainHeights heights) : IDi
 
         // Copy, because the earlier message may still be queued.
         var encoded = batch.Message.Batch.ToByteArray();
-        batch.ValidUntil = ReceiptMark.ValidUntil(height + Lifetime, ReceiptMark.IsIn(batch.ValidUntil));
+        batch.ValidUntil = BatchMarks.In(batch.ValidUntil).ValidUntil(height + Lifetime);
         CommandBatch.Sign(encoded, Chain, Signer, batch.FirstSequence, batch.Count, batch.ValidUntil);
         batch.Message = Message(encoded);
     }
@@ -103,9 +103,11 @@ internal sealed class BatchBuilder(ClientIdentity identity)
         Count++;
     }
 
-    public OutstandingBatch Take(long now)
+    /// <summary>Ends the batch. It acknowledges the results before <paramref name="oldest"/>, the first undecided command.</summary>
+    public OutstandingBatch Take(long oldest, long now)
     {
-        var batch = identity.Seal(_buffer.AsMemory(0, _length), _firstSequence, Count, _wantsReceipts, now);
+        var marks = BatchMarks.Behind(_firstSequence - oldest, _wantsReceipts);
+        var batch = identity.Seal(_buffer.AsMemory(0, _length), _firstSequence, Count, marks, now);
 
         // The next batch will probably have a similar size.
         _buffer = new byte[Math.Max(InitialBytes, _length)];

@@ -129,7 +129,7 @@ internal sealed class CommandBatcher(
     private void SealBatch()
     {
         _traces.Flush();
-        var batch = _builder!.Take(_time.GetTimestamp());
+        var batch = _builder!.Take(window.Oldest, _time.GetTimestamp());
         window.Attach(batch);
         sender.Add(batch);
         _policy.NoteSent();

@@ -64,7 +64,7 @@ internal sealed class BatchResults
         private init => field = value.Equals(Encoded) ? default : value;
     }
 
-    /// <summary>The batch that gave exactly these results, if it has the <see cref="ReceiptMark"/>. Never stored.</summary>
+    /// <summary>The batch that gave exactly these results, if it <see cref="BatchMarks.WantsReceipts"/>. Never stored.</summary>
     internal CommandBatch? MarkedBatch { get; private init; }
 
     /// <summary>Validates and retains untrusted results, with their execution; null if they are invalid.</summary>
@@ -131,9 +131,10 @@ internal sealed class BatchResults
     }
 
     /// <summary>Sets <see cref="MarkedBatch"/> in a copy, if the batch is marked and its commands are the ones that ran.</summary>
-    internal BatchResults For(CommandBatch batch) => ReceiptMark.IsOn(batch) && Execution?.Commands == batch.BodyDigest
-        ? new BatchResults(Client, FirstSequence, Count, Encoded, Execution) { MarkedBatch = batch, Deterministic = Deterministic }
-        : this;
+    internal BatchResults For(CommandBatch batch) =>
+        BatchMarks.In(batch.ValidUntil).WantsReceipts && Execution?.Commands == batch.BodyDigest
+            ? new BatchResults(Client, FirstSequence, Count, Encoded, Execution) { MarkedBatch = batch, Deterministic = Deterministic }
+            : this;
 
     /// <summary>Replaces these kept results with the version for the client.</summary>
     internal BatchResults ToSend(ReadOnlyMemory<byte> sent, bool hasReads) =>

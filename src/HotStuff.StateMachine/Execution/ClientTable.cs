@@ -17,6 +17,7 @@ namespace HotStuff.StateMachine;
 /// <item>s is above low + W: <see cref="CommandStatus.OutsideWindow"/>, and it does not run.</item>
 /// <item>Otherwise it runs, and its result is kept. From typed format 4, the result of a typed read is only sent.</item>
 /// </list>
+/// <para>From typed format 5, results are kept only until a later batch of the client acknowledges them (<see cref="BatchMarks"/>).</para>
 /// <para>Results are kept in one flat reply buffer per batch. Two limits protect memory; neither affects exactly-once execution. Beyond
 /// <see cref="MaxKeptBytes"/> in total, the oldest results of any client are evicted. Beyond <see cref="ProtocolLimits.MaxBlockBytes"/> per
 /// batch (plus two bytes per command), results are not kept, since short commands can have long results. A client without results costs
@@ -153,6 +154,8 @@ internal sealed class ClientTable
         var (kept, sent) = _results.ToArrays();
         var execution = _runs.Count > 0 ? new Execution(height, batch.BodyDigest) : _ranBefore;
         var results = ResultsOf(batch, kept, execution);
+        if (_limits.Format.ForgetsAcknowledgedResults)
+            ForgetUpTo(session, BatchMarks.AcknowledgedBy(batch));
         Keep(session, results);
         return Provable(kept.Equals(sent) ? results : results.ToSend(sent, _results.HasReads), batch);
     }
@@ -436,9 +439,11 @@ internal sealed class ClientTable
         ForgetBeyondCapacity();
     }
 
-    private void ForgetOld(ClientSession session)
+    private void ForgetOld(ClientSession session) => ForgetUpTo(session, session.Window.Highest - _limits.ClientWindow);
+
+    private void ForgetUpTo(ClientSession session, long sequence)
     {
-        while (!session.Kept.IsEmpty && IsForgotten(session, session.Kept[0].Value.Results.LastSequence))
+        while (!session.Kept.IsEmpty && session.Kept[0].Value.Results.LastSequence <= sequence)
             Forget(session.Kept[0]);
     }
 

@@ -139,13 +139,13 @@ public sealed class ReceiptsUnderLoadTests
         var proven = await client.SubmitWithReceiptAsync(new byte[1]).Soon();
 
         var received = cluster.Replicas.SelectMany(replica => replica.Received);
-        Assert.All(received, batch => Assert.Equal(batch.FirstSequence == proven.Sequence, ReceiptMark.IsOn(batch)));
+        Assert.All(received, batch => Assert.Equal(batch.FirstSequence == proven.Sequence, BatchMarks.In(batch.ValidUntil).WantsReceipts));
     }
 
     private static BatchResults Echoed(CommandBatch batch) => Results.Of(batch, command => command, At);
 
     private static CommandBatch PutAndGet(ClientSigner signer, long first) =>
-        CommandBatch.Create(default, signer, first, ReceiptMark.ValidUntil(100, isMarked: true), ["put"u8.ToArray(), "get"u8.ToArray()]);
+        CommandBatch.Create(default, signer, first, BatchMarks.Behind(first, true).ValidUntil(100), ["put"u8.ToArray(), "get"u8.ToArray()]);
 
     /// <summary>Queues commands behind a full window, so that they leave together. The replicas do not answer them.</summary>
     private static async Task<(List<Task<ProvenCommand>> Wanted, List<CommandBatch> Batches)> SubmitTogetherAsync(

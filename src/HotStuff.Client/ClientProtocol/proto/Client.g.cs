@@ -327,7 +327,7 @@ namespace HotStuff.ClientProtocol {
     public const int MarksReceiptsFieldNumber = 7;
     private bool marksReceipts_;
     /// <summary>
-    /// version 2: the client needs receipts only for batches with the ReceiptMark, and understands Replies.is_tree
+    /// version 2: the client needs receipts only for marked batches (BatchMarks), and understands Replies.is_tree
     /// </summary>
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
@@ -13041,4 +13041,4 @@ namespace HotStuff.ClientProtocol {
 }
 
 #endregion Designer generated code
-// 07c052b9d8bd1dd4c9230ed8479677e666a9d90ef293ba1aab644121eca0c48a src/HotStuff.Client/ClientProtocol/proto/client.proto
+// 4b268cda40a1e21ad3f5ed905eafdb22570665b93a49662e667781e6b1fb1abf src/HotStuff.Client/ClientProtocol/proto/client.proto

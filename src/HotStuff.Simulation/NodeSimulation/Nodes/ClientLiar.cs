@@ -113,7 +113,7 @@ internal sealed class ClientLiar
     {
         if (CommandBatch.TryRead(ref encoded, int.MaxValue) is not { } batch)
             return;
-        if (ReceiptMark.IsOn(batch))
+        if (BatchMarks.In(batch.ValidUntil).WantsReceipts)
             _submitted[batch.Key] = batch;
         if (!_dice.Chance(LiesPerMille / 2))
             return;

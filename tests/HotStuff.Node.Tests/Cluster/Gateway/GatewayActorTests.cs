@@ -399,7 +399,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         await client.SendAsync(FrameType.QueryRequest, new QueryRequest());
         var connection = (ClientConnection)_executor.ExpectMsg<ExecutorActor.Ask>().Asker;
         var batch = CommandBatch.Create(
-            Genesis.ChainId, TestValidators.Session(1), 1, ReceiptMark.ValidUntil(20_000, isMarked), [default, default, default]);
+            Genesis.ChainId, TestValidators.Session(1), 1, BatchMarks.Behind(0, isMarked).ValidUntil(20_000), [default, default, default]);
 
         var repeats = 0;
         for (; connection.MayRead && repeats <= max; repeats++)
