@@ -1,108 +1,91 @@
-import { execFileSync, spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
 import { after, before, test } from 'node:test';
-import { setTimeout } from 'node:timers/promises';
-import { launch, says, visit } from './browser.mjs';
+import { assertKnowsNothing, gone, outages, says, skip, visit } from './browser.mjs';
+import { RealCluster } from './real.mjs';
 import { hotstuff, shoot } from './surroundings.mjs';
 
-const BASE = Number(process.env.BASE_PORT ?? 24500);
-const HTTP = BASE + 300;
 /** The replica that serves the page. */
-const SERVER = 0;
-/** The browser's error messages for an unreachable node. */
-const gone = /ERR_CONNECTION_REFUSED|ERR_INCOMPLETE_CHUNKED_ENCODING|ERR_EMPTY_RESPONSE|ERR_CONNECTION_RESET|503/;
-/** A disconnected leader is replaced so quickly that any of these sentences may be the one that stays. */
-const VIEW_CHANGE = /complained; r\d collected|votes of view \d+ in the complaints|has waited .* in view|Commands commit again/;
+const SERVER = 2;
+/** A disconnected leader is replaced so quickly that any of these sentences may be told. */
+const VIEW_CHANGE = /complained; |votes of view \d+ in the complaints|has waited .* in view|Commands commit again/;
+const ALL_REPORT = /^(r\dworking(leads|follows)[^w]+){4}$/;
 
-const browser = await launch();
-const skip = typeof browser === 'string' ? browser : false;
-const directory = mkdtempSync(join(tmpdir(), 'hotstuff-cluster-'));
-/** Starts the replicas that are not running. */
-const up = (...options) => execFileSync(hotstuff, ['up', '--dir', directory, ...options]);
-let load;
+const cluster = new RealCluster();
 
-/** Kills a replica as an operator would, and returns the time at which its process was gone. */
-async function kill(id) {
-  const pid = Number(readFileSync(join(directory, `replica-${id}.pid`), 'utf8').split(' ')[0]);
-  spawn(hotstuff, ['pbm', `127.0.0.1:${BASE + 400 + id}`, 'hotstuff', 'kill'], { stdio: 'ignore' });
-  for (let i = 0; i < 4000 && runs(pid); i++) await setTimeout(5);
-  return Date.now();
-}
+before(() => skip || cluster.found('--replicas', '4'));
+after(() => cluster.remove());
 
-/** Whether a process is running. A killed process stays in the process table as a zombie until it is reaped. */
-function runs(pid) {
-  try {
-    return !/\) [ZX]/.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
-  } catch {
-    return false;
-  }
-}
-
-before(() => {
-  if (skip) return;
-  up('--replicas', '4', '--base-port', String(BASE), '--durability', 'os');
-  load = spawn(hotstuff, ['bench', '--genesis', join(directory, 'genesis.json'), '--outstanding', '8', '--warmup', '0', '--duration', '600'], { stdio: 'ignore' });
-});
-
-after(async () => {
-  if (!skip) {
-    load.kill('SIGINT');
-    await browser.close();
-    execFileSync(hotstuff, ['down', '--dir', directory]);
-  }
-
-  rmSync(directory, { recursive: true });
-});
-
-test('a killed leader: the page names the silent replica and tells the view change, and the node that serves it may be restarted', { skip, timeout: 240_000 }, async (context) => {
-  await visit(browser, `http://127.0.0.1:${HTTP + SERVER}/`, { colorScheme: 'dark', forgives: gone }, async (page) => {
-    await says(page, '#state', /^live/, 30_000);
-    await says(page, '#caption', /views per second/, 30_000);
-    await page.waitForTimeout(6_000);
-    await shoot(page, 'live-busy');
-    // A caption about an earlier stall of the machine must not be mistaken for the effect of the kill.
-    await page.waitForSelector('#caption:not(.trouble)', { timeout: 60_000 });
-    const leader = await leaderOtherThan(page, SERVER);
-    const killing = kill(leader);
-    const trouble = await says(page, '#caption', /has waited|in the complaints|has fallen silent|complained/, 20_000);
-    const toldTrouble = Date.now();
-    const change = await says(page, '#caption', VIEW_CHANGE, 20_000);
-    const toldChange = Date.now();
-    const killed = await killing;
-    context.diagnostic(`trouble is told ${toldTrouble - killed} ms after the kill: ${trouble}`);
-    context.diagnostic(`the view change ${toldChange - killed} ms after it: ${change}`);
-    await says(page, '#state', new RegExp(`r${leader} silent`), 20_000);
-    await says(page, '#health', new RegExp(`Degraded.*\\s+.*r${leader} is not connected`));
-    await page.waitForTimeout(2_000);
-    await shoot(page, 'live-dark');
-    await page.keyboard.press('v');
-    await says(page, '#caption', VIEW_CHANGE, 20_000);
-    await page.waitForTimeout(1_000);
-    await page.keyboard.press('Space');
-    await shoot(page, 'live-slowly');
-    await page.keyboard.press('l');
-    up();
-    await says(page, '#state', /^live$/, 60_000);
-    await kill(SERVER);
-    await says(page, '#state', /^reconnecting/, 20_000);
-    up();
-    await says(page, '#state', /^live$/, 60_000);
-    await says(page, '#facts', /ready/);
-    await says(page, '#verdict', /^Healthy$/, 60_000);
-    // A replica joins the management cluster a few seconds after it starts serving.
-    await says(page, '#members', /akka\.tcp/, 30_000);
+/** Opens the page, and runs the body once all replicas report. */
+async function watch(body) {
+  await cluster.up();
+  await visit(cluster.address(SERVER), { colorScheme: 'dark', forgives: gone }, async (page) => {
+    await says(page, '#replicas', ALL_REPORT);
+    await body(page);
   });
-});
-
-/** The current leader, other than the replica that serves the page. */
-async function leaderOtherThan(page, server) {
-  for (let i = 0; i < 200; i++) {
-    const leader = Number((await page.textContent('#leader')).slice(1));
-    if (Number.isInteger(leader) && leader !== server) return leader;
-    await page.waitForTimeout(20);
-  }
-
-  throw new Error(`r${server} leads all the time`);
 }
+
+const healthOf = async (id) => (await (await fetch(`${cluster.address(id)}api/v1/node`)).json()).health;
+
+/** After a gap, the page shows the chain's progress, and has blamed no other replica. */
+async function assertRecovers(page) {
+  await says(page, '#replicas', ALL_REPORT);
+  await says(page, '#height', /^[1-9]/);
+  await says(page, '#events', /This page hears r2 again/);
+  assert.doesNotMatch(await page.textContent('#events'), /no longer arrive|fallen silent/);
+  for (const kinds of Object.values(await outages(page))) assert.deepEqual([...new Set(kinds)], ['unknown']);
+}
+
+test('a restart of the serving node is shown as a gap, and accuses nobody', { skip }, () => watch(async (page) => {
+  cluster.signal(SERVER, 'SIGKILL');
+  await cluster.commit();
+  await assertKnowsNothing(page, 'r2');
+  await shoot(page, 'live-lost');
+  await cluster.up();
+  await assertRecovers(page);
+}));
+
+test('a freeze of the serving node is shown as a gap, and accuses nobody', { skip }, () => watch(async (page) => {
+  cluster.signal(SERVER, 'SIGSTOP');
+  try {
+    await assertKnowsNothing(page, 'r2');
+    await cluster.commit();
+  } finally {
+    cluster.signal(SERVER, 'SIGCONT');
+  }
+  await assertRecovers(page);
+}));
+
+test("another replica's pause is shown at once, with the step that the replica itself gives", { skip }, () => watch(async (page) => {
+  await cluster.operate(3, 'pause');
+  try {
+    const told = await says(page, '#findings', /r3: reports that an operator paused it/);
+    const { nextStep } = (await healthOf(3)).findings.find(({ code }) => code === 'paused');
+    assert.ok(told.includes(nextStep), told);
+    await says(page, '#replicas', /r3connected/);
+  } finally {
+    await cluster.operate(3, 'resume');
+  }
+}));
+
+test('the page tells a view change, says whether commands commit, and gives the next step', { skip }, () => watch(async (page) => {
+  const options = ['--genesis', cluster.genesis, '--outstanding', '8', '--warmup', '0', '--duration', '600s'];
+  const load = spawn(hotstuff, ['bench', ...options], { stdio: 'ignore' });
+  try {
+    await says(page, '#caption', /views per second/);
+    await shoot(page, 'live-busy');
+    cluster.signal(3, 'SIGKILL');
+    await says(page, '#caption', VIEW_CHANGE);
+  } finally {
+    load.kill('SIGKILL');
+  }
+  await says(page, '#health', /Degraded as r2 sees it\s+Commands commit, but.*\s+Next step: tell the members.*\s+r3: not connected; ask/);
+  await says(page, '#replicas', /r3not connectedno reports$/);
+  await shoot(page, 'live-degraded');
+
+  cluster.signal(1, 'SIGKILL');
+  await says(page, '#health', /Halted as r2 sees it\s+Commands do not commit/);
+  await says(page, '#findings', /r1 and r3: not connected/);
+  assert.equal(await page.textContent('#next-step'), `${(await healthOf(SERVER)).nextStep}.`);
+  await shoot(page, 'live-halted');
+}));

@@ -7,10 +7,17 @@ const TYPES = { '.html': 'text/html; charset=utf-8', '.js': 'text/javascript', '
 const FILES = new URL('../../src/HotStuff.Hosting/Web/Page/', import.meta.url);
 const TICK = 100;
 const MOST = 64;
-const DISCONNECTED = { code: 'disconnected', text: 'not connected', nextStep: 'ask its member', failsReadiness: true };
+// The sentences are as long as a real node's, because the layout must hold them.
+const DISCONNECTED = {
+  code: 'disconnected', text: 'not connected', failsReadiness: true,
+  nextStep: 'ask its member to check the process, its log and the network',
+};
 const VERDICTS = {
   healthy: { headline: 'Healthy', commits: true, text: 'commands commit, and the chain tolerates 1 more fault', nextStep: null },
-  degraded: { headline: 'Degraded', commits: true, text: 'commands commit, but one more fault can halt the chain', nextStep: 'tell the members' },
+  degraded: {
+    headline: 'Degraded', commits: true, text: 'commands commit, but one more fault can halt the chain',
+    nextStep: 'tell the members of the faulty replicas, and keep the other replicas running',
+  },
   noQuorum: { headline: 'Halted', commits: false, text: 'commands do not commit, because too few replicas are ready', nextStep: 'see the manual' },
 };
 const TIMEOUT = 500;
@@ -31,6 +38,9 @@ export class FakeNode {
     this.isIdle = false;
     this.isMember = true;
     this.epoch = 0;
+    /** Whether the node sends nothing while its connections stay open, and whether it has too many watchers. */
+    this.isFrozen = false;
+    this.isFull = false;
     /** The member of each replica, on a chain with several owners. */
     this.owners = [];
   }
@@ -193,16 +203,18 @@ export class FakeNode {
   }
 
   #send(event, data) {
+    if (this.isFrozen) return;
     for (const client of this.clients) client.write(`event: ${event}\ndata: ${JSON.stringify(data)}\n\n`);
   }
 
   async #answer(request, response) {
     const { pathname } = new URL(request.url, 'http://fake');
     const json = (body) => response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify(body));
-    if (pathname === '/api/v1/feed') {
+    if (pathname === '/api/v1/feed' && this.isFull) {
+      response.writeHead(503).end(JSON.stringify({ detail: 'too many watchers (limit 16)' }));
+    } else if (pathname === '/api/v1/feed') {
       response.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' }).flushHeaders();
       this.clients.add(response);
-      // Like a real node, it sends these before the page can have asked for anything else.
       this.#send('node', this.#node());
       this.#send('blocks', this.#blocks());
       response.on('close', () => this.clients.delete(response));

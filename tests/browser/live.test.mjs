@@ -1,85 +1,123 @@
 import assert from 'node:assert/strict';
-import { after, before, test } from 'node:test';
-import { launch, says, visit } from './browser.mjs';
+import { once } from 'node:events';
+import { test } from 'node:test';
+import { assertKnowsNothing, gone, outages, says, skip, visit } from './browser.mjs';
 import { FakeNode } from './fakenode.mjs';
 import { shoot } from './surroundings.mjs';
 
-const browser = await launch();
-const skip = typeof browser === 'string' ? browser : false;
-const node = new FakeNode({ viewMs: 50 });
-
-before(async () => {
-  if (!skip) await node.start();
-});
-
-after(async () => {
-  if (skip) return;
-  await browser.close();
-  await node.stop();
-});
-
-const at = () => `http://127.0.0.1:${node.port}/`;
-
-/** The browser's error messages for an unreachable node. */
-const gone = /ERR_CONNECTION_REFUSED|ERR_INCOMPLETE_CHUNKED_ENCODING|ERR_EMPTY_RESPONSE|ERR_CONNECTION_RESET/;
-
-test('a view change is told, and the silent replica is named', { skip }, async () => {
-  await visit(browser, at(), {}, async (page) => {
-    await says(page, '#state', /^live$/);
-    await says(page, '#caption', /views per second/);
-    const leader = node.leader;
-    node.kill(leader);
-    await says(page, '#caption', /complained; r\d collected 3 complaints into a timeout certificate/, 3_000);
-    await says(page, '#state', new RegExp(`r${leader} silent`));
-    await shoot(page, 'live-fake');
-    node.revive(leader);
-    await says(page, '#state', /^live$/);
-    await says(page, '#events', new RegExp(`r${leader} is heard again`));
-  });
-});
-
-test('the page survives a restart of the node that serves it', { skip }, async () => {
-  await visit(browser, at(), { forgives: gone }, async (page) => {
-    await says(page, '#state', /^live$/);
+/** Opens the page of a busy cluster, and runs the body once all replicas report. */
+async function watch(body, options = {}) {
+  const node = new FakeNode({ viewMs: 50 });
+  await node.start();
+  try {
+    await visit(`http://127.0.0.1:${node.port}/`, options, async (page) => {
+      await says(page, '#caption', /views per second/);
+      await body(page, node);
+    });
+  } finally {
     await node.stop();
-    await says(page, '#state', /^reconnecting/);
-    await node.start();
-    await says(page, '#state', /^live$/, 15_000);
-    await says(page, '#caption', /views per second/);
-  });
-});
+  }
+}
 
-test('a paused live page goes through what is remembered, and goes live again', { skip }, async () => {
-  await visit(browser, at(), {}, async (page) => {
-    await says(page, '#caption', /views per second/);
-    await page.keyboard.press('Space');
-    await page.keyboard.press('ArrowLeft');
-    await says(page, '#moment', /ago$/);
-    await page.waitForSelector('#tooltip', { state: 'visible', timeout: 5_000 });
-    await page.keyboard.press('l');
-    await says(page, '#moment', /^now$/);
-  });
-});
+/** Waits until the page has heard only the serving replica for longer than it waits for another replica's report. */
+async function hearOnlyServer(page) {
+  const live = await page.evaluateHandle(async () => (await import('/main.js')).live);
+  const frames = await live.evaluate(({ history }) => history.byId.get(0).frames.items.length);
+  await page.waitForFunction(([{ history }, count]) => history.byId.get(0).frames.items.length > count, [live, frames + 30]);
+}
 
-test('a page that is hidden lets go of the feed, and takes it up again', { skip }, async () => {
-  await visit(browser, at(), {}, async (page) => {
-    await says(page, '#state', /^live$/);
-    const hide = (hidden) => page.evaluate((value) => {
-      Object.defineProperty(document, 'hidden', { value, configurable: true });
-      document.dispatchEvent(new Event('visibilitychange'));
-    }, hidden);
-    await hide(true);
-    await says(page, '#state', /^asleep$/);
-    for (let i = 0; i < 60 && node.clients.size > 0; i++) await page.waitForTimeout(50);
-    assert.equal(node.clients.size, 0);
-    await hide(false);
-    await says(page, '#state', /^live$/);
-  });
-});
+/** The other replicas report some time after the serving one, as those of a real cluster do. Nobody may be blamed meanwhile. */
+async function assertRecovers(page, node) {
+  await hearOnlyServer(page);
+  node.isMember = true;
+  await says(page, '#replicas', /^(r\dworking(leads|follows)[^w]+){4}$/);
+  for (const kinds of Object.values(await outages(page))) assert.deepEqual([...new Set(kinds)], ['unknown']);
+  await says(page, '#caption', /views per second/);
+}
+
+test('a view change is told, and the replica whose reports are missing is named', { skip }, () => watch(async (page, node) => {
+  node.kill(3);
+  await says(page, '#caption', /complained; r\d collected 3 complaints into a timeout certificate/);
+  await says(page, '#replicas', /r3not connectedno reports$/);
+  await says(page, '#leads', /^leader, disconnected$/);
+  await shoot(page, 'live-fake');
+  node.revive(3);
+  await says(page, '#events', /The reports of r3 arrive again/);
+  assert.deepEqual(await outages(page), { 0: [], 1: [], 2: [], 3: ['unreported'] });
+}));
+
+test('a restart of the serving node is a gap in every lane', { skip }, () => watch(async (page, node) => {
+  await node.stop();
+  await assertKnowsNothing(page, 'r0');
+  node.isMember = false;
+  await node.start();
+  await assertRecovers(page, node);
+}, { forgives: gone }));
+
+test('a node that sends nothing on an open connection is a gap in every lane', { skip }, () => watch(async (page, node) => {
+  node.isFrozen = true;
+  await assertKnowsNothing(page, 'r0');
+  Object.assign(node, { isFrozen: false, isMember: false });
+  await assertRecovers(page, node);
+}));
+
+test('a hidden page disconnects, raises no alarm in its title, and blames nobody afterwards', { skip }, () => watch(async (page, node) => {
+  // A headless browser never hides a tab.
+  const hide = (hidden) => page.evaluate((value) => {
+    Object.defineProperty(document, 'hidden', { value, configurable: true });
+    document.dispatchEvent(new Event('visibilitychange'));
+  }, hidden);
+  const closed = once([...node.clients][0], 'close');
+  await hide(true);
+  await closed;
+  await says(page, 'head title', /^r0 · settlement · HotStuff$/);
+  await says(page, '#events', /unknown, because this page was hidden/);
+  node.isMember = false;
+  await hide(false);
+  await assertRecovers(page, node);
+  await says(page, 'head title', /^Healthy · r0 · settlement · HotStuff$/);
+}));
+
+test('a page that the node rejects says why, and gets in later', { skip }, () => watch(async (page, node) => {
+  node.isFull = true;
+  await page.reload();
+  await says(page, '#explanation', /rejected: too many watchers \(limit 16\)/);
+  node.isFull = false;
+  await says(page, '#verdict', /^Healthy$/);
+}, { forgives: gone }));
+
+test('the arrow keys scroll a focused table or the chain, and leave the playback alone', { skip }, () => watch(async (page) => {
+  await page.setViewportSize({ width: 360, height: 640 });
+  await page.focus('[aria-label="Table of replicas"]');
+  await page.keyboard.press('ArrowRight');
+  await page.waitForFunction(() => document.activeElement.scrollLeft > 0);
+  await page.focus('#chain');
+  for (const key of ['ArrowLeft', 'Home', 'Space']) await page.keyboard.press(key);
+  assert.equal(await page.textContent('#moment'), 'now');
+}));
+
+test('a paused page says so, steps through its history, and goes live again', { skip }, () => watch(async (page) => {
+  await page.keyboard.press('Space');
+  await says(page, '#state', /^playback paused$/);
+  await page.keyboard.press('ArrowLeft');
+  await says(page, '#moment', /ago$/);
+  await page.waitForSelector('#tooltip', { state: 'visible' });
+  await page.keyboard.press('L');
+  await says(page, '#state', /^live$/);
+}));
+
+test('the keys + and - zoom, like the buttons with those signs', { skip }, () => watch(async (page) => {
+  const zoom = () => page.evaluate(async () => (await import('/main.js')).live.app.player.zoom);
+  await page.keyboard.press('+');
+  assert.equal(await zoom(), 0.5);
+  await page.click('#nearer');
+  await page.keyboard.press('-');
+  assert.equal(await zoom(), 0.5);
+  assert.equal(await page.inputValue('#speed'), '1');
+}));
 
 test('what is remembered is bounded', { skip }, async () => {
-  await visit(browser, at(), {}, async (page) => {
-    await says(page, '#state', /^live$/);
+  await watch(async (page) => {
     const sizes = await page.evaluate(async () => {
       const { History } = await import('/history.js');
       const { Narration } = await import('/narration.js');

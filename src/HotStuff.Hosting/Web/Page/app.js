@@ -39,7 +39,7 @@ export class App {
     this.blocks = new Blocks();
     history.listen(this.blocks);
     this.lanes = new Lanes(/** @type {HTMLCanvasElement} */ (byId('lanes')), history, player, narration, this.palette);
-    this.tooltip = new Tooltip(byId('tooltip'), this.lanes.canvas, this.lanes, player.isLive);
+    this.tooltip = new Tooltip(byId('tooltip'), this.lanes, player);
     this.controls = new Controls(player, narration);
     this.caption = new Caption(byId('caption'), byId('voice'), narration, metrics, player);
     this.figures = new Figures(history, metrics, player);
@@ -55,6 +55,9 @@ export class App {
     this.calm = matchMedia('(prefers-reduced-motion: reduce)');
     /** The blocks as a live node reports them. For a finished run or a past time, blocks are reconstructed from occurrences. @type {?import('./blocks.js').Block[]} */
     this.nodeBlocks = null;
+    /** The serving node's status; null in a simulated run, and while the page has no current one. */
+    this.node = null;
+    this.connection = player.isLive ? 'connecting' : 'replay';
     this.before = undefined;
     this.slow = -Infinity;
     this.told = -Infinity;
@@ -62,7 +65,19 @@ export class App {
     this.sluggish = -Infinity;
     this.interval = 16;
     this.drawn = '';
+    player.listen(() => (this.drawn = ''));
     prepareTheme(byId('theme'), () => this.#recolour());
+  }
+
+  /**
+   * @param {?object} node the serving node's status, or null to withdraw the last one
+   * @param {string} connection `live`, or the kind of interruption
+   */
+  showStatus(node, connection) {
+    Object.assign(this, { node, connection });
+    this.tables.showNode(node);
+    this.figures.update(node, connection);
+    this.replicas.update(node);
   }
 
   /** Starts the render loop. */
@@ -76,7 +91,8 @@ export class App {
     this.before = now;
     const { player } = this;
     player.advance(elapsed, !this.calm.matches);
-    const what = [player.head, player.span, this.history.changes, this.lanes.resizes, this.palette.isDark, this.tooltip.pointer?.x, this.tooltip.pointer?.y, this.player.selected?.at, this.player.selected?.kind].join();
+    const { pointer } = this.tooltip;
+    const what = [player.head, player.span, this.history.changes, this.lanes.resizes, pointer?.x, pointer?.y].join();
     const rests = player.plays && now - this.still < this.#pace(now, elapsed);
     if (what !== this.drawn && !rests) {
       this.drawn = what;
@@ -104,9 +120,9 @@ export class App {
   }
 
   #refresh() {
-    this.figures.update();
+    this.figures.update(this.node, this.connection);
     this.controls.update();
-    this.replicas.update();
+    this.replicas.update(this.node);
     this.tables.update();
     this.lanes.fit();
     const lockedViews = this.history.lanes.map((lane) => lane.frames.lastTo(this.player.head)?.lockedView);

@@ -3,8 +3,6 @@ import { idOf } from './words.js';
 const LABEL = 58;
 const NUMBER = 22;
 
-const SAYS = { crashed: 'is down', silent: 'is silent', paused: 'is paused' };
-
 /**
  * Draws a replica's views as bands in the colour of their leaders. A band is darker if the replica itself leads.
  * @param {import('./lanes.js').Field} field
@@ -67,7 +65,8 @@ export function drawChanges(field, changes) {
     g.font = '700 11px system-ui, sans-serif';
     g.textBaseline = 'middle';
     g.textAlign = 'left';
-    const text = change.to <= to ? `view change: ${change.view} to ${change.next}` : `view ${change.view} has no certificate`;
+    const hasEnded = change.to <= to && change.next !== null;
+    const text = hasEnded ? `view change: ${change.view} to ${change.next}` : `view ${change.view} has no certificate`;
     const width = g.measureText(text).width;
     const at = Math.max(left + 2, Math.min(start, right - width - 4));
     if (at < free) continue;
@@ -77,7 +76,7 @@ export function drawChanges(field, changes) {
 }
 
 /**
- * Shades the period in which a replica was crashed, silent or paused.
+ * Shades an outage.
  * @param {import('./lanes.js').Field} field
  * @param {object} lane
  * @param {number} index
@@ -95,7 +94,7 @@ export function drawOutage(field, lane, index, outage) {
 }
 
 /**
- * Labels an outage with its kind. Call this after the marks are drawn, so that the label is on top.
+ * Labels an outage. Call this after the marks are drawn, so that the label is on top.
  * @param {import('./lanes.js').Field} field
  * @param {object} lane
  * @param {number} index
@@ -105,7 +104,7 @@ export function nameOutage(field, lane, index, outage) {
   const { g, palette } = field;
   const box = boxOf(field, index, outage);
   g.font = '700 13px system-ui, sans-serif';
-  const text = `${lane.name} ${SAYS[outage.kind]}`;
+  const text = outage.label;
   const width = g.measureText(text).width;
   if (box.width < width + 12) return;
   const x = box.left + box.width / 2;

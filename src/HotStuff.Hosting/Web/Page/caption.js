@@ -1,4 +1,4 @@
-import { ROUTINE, TROUBLE } from './narration.js';
+import { CHANGE, ROUTINE, TROUBLE } from './narration.js';
 import { kinds } from './kinds.js';
 import { setText } from './element.js';
 import { compact } from './charts.js';
@@ -9,6 +9,8 @@ const HOLD = 5_000;
 const SPEAK = 2_000;
 const READABLE = 1_500;
 const FAST = 3;
+/** The weight of a gap in the page's knowledge, which replaces any other sentence at once. */
+const GAP = CHANGE + 1;
 
 /** Describes current events in one sentence, on screen and for screen readers (at most one announcement in two seconds). */
 export class Caption {
@@ -29,10 +31,10 @@ export class Caption {
   /** @param {number} now real milliseconds */
   update(now) {
     const { player } = this;
-    const { text, weight } = player.selected ? { text: kinds[player.selected.kind].tell(player.selected), weight: TROUBLE } : this.#sentence();
+    const { text, weight } = player.selected ? describe(player.selected) : this.#sentence();
     if (text !== this.text.textContent && (weight > this.weight || player.selected || !player.plays || now - this.since > READABLE)) {
       setText(this.text, text);
-      this.text.classList.toggle('trouble', weight >= TROUBLE && !player.selected);
+      this.text.classList.toggle('trouble', weight >= TROUBLE && weight !== GAP);
       this.since = now;
       this.weight = weight;
     }
@@ -44,23 +46,34 @@ export class Caption {
 
   #sentence() {
     const { player, narration } = this;
+    const own = player.history.byId.get(player.history.cluster.self);
+    const outage = own?.outageAt(player.head);
+    if (outage?.kind === 'unknown') return { weight: GAP, text: `What the replicas do at this time is unknown, because ${outage.label}.` };
     const sentence = narration.at(player.head, HOLD * player.speed);
     if (sentence && sentence.weight >= TROUBLE && player.head - sentence.at <= HOLD * player.speed) return sentence;
     const { views, commands } = this.metrics.rates(player.head, Math.max(1, Math.min(20, Math.round(2_000 / this.metrics.width))));
     // Summarize normal views if they pass too quickly to read about each.
     if (player.isLive && player.speed === 1) {
       if (views > FAST) return { weight: ROUTINE, text: `${compact(views)} views per second, ${duration(1000 / views)} each, every one with its own leader; ${compact(commands)} commands commit per second.` };
-      if (!sentence || player.head - sentence.at > HOLD) return this.#uneventful();
+      if (!sentence || player.head - sentence.at > HOLD) return uneventful(own, player.head);
     }
-    return sentence ?? (player.isLive ? this.#uneventful() : { weight: ROUTINE, text: 'The replicas have not started yet. Press play.' });
-  }
-
-  #uneventful() {
-    const { history, head } = this.player;
-    const own = history.byId.get(history.cluster.self)?.frames.lastTo(head);
-    return { weight: ROUTINE, text: own?.pending > 0 ? WAITING : RESTING };
+    if (sentence) return sentence;
+    if (player.isLive) return uneventful(own, player.head);
+    return { weight: ROUTINE, text: player.plays ? 'The run begins.' : 'The run begins. Press Play, or step from mark to mark.' };
   }
 }
 
-const RESTING = 'No command is waiting, so no leader proposes and no timer runs.';
-const WAITING = 'Commands are waiting, but no view has ended lately.';
+/** A selected occurrence or sentence, as a sentence. */
+function describe(selected) {
+  return 'text' in selected ? selected : { weight: ROUTINE, text: kinds[selected.kind].tell(selected) };
+}
+
+/** Speaks only for the serving replica, because commands may be waiting at others. */
+function uneventful(own, at) {
+  const frame = own.frameAt(at);
+  const text = !frame ? `There is no report from ${own.name} yet.`
+    : frame.paused ? `${own.name} is paused, and takes no part in the protocol.`
+      : frame.pending > 0 ? `Commands are waiting at ${own.name}, but no view has ended lately.`
+        : `No command is waiting at ${own.name}. Without commands, no leader proposes and no timer runs.`;
+  return { weight: ROUTINE, text };
+}

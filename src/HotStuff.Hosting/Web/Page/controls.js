@@ -5,6 +5,7 @@ import { duration, moment } from './words.js';
 /** Playback of a view change starts early by this fraction of its duration, and by at least LEAST_LEAD milliseconds. */
 const LEAD = 0.35;
 const LEAST_LEAD = 30;
+const SCROLL_KEYS = new Set([' ', 'ArrowLeft', 'ArrowRight', 'Home', 'End']);
 
 /** The buttons, slider and keyboard shortcuts that control the player. */
 export class Controls {
@@ -51,9 +52,9 @@ export class Controls {
     const change = items.findLast((one) => one.from < player.head - LEAST_LEAD) ?? items[0];
     if (!change) return;
     const length = Math.max(LEAST_LEAD, (Number.isFinite(change.to) ? change.to : player.end) - change.from);
-    // Choose a speed at which the view change takes about three to six seconds.
+    // Choose a speed at which the view change takes about three to six seconds, unless the playback is already slower.
     const pace = SPEEDS.findLast((speed) => speed <= length / 3_000) ?? SPEEDS[0];
-    player.playFrom(change.from - Math.max(LEAST_LEAD, length * LEAD), pace);
+    player.playFrom(change.from - Math.max(LEAST_LEAD, length * LEAD), Math.min(pace, player.speed));
   }
 
   #listen() {
@@ -71,12 +72,15 @@ export class Controls {
   }
 
   #press(event) {
-    if (event.ctrlKey || event.metaKey || event.altKey || !(event.target instanceof Element)) return;
+    // Many keyboards need AltGr for brackets.
+    const isShortcut = (event.ctrlKey || event.metaKey || event.altKey) && !event.getModifierState('AltGraph');
+    if (isShortcut || !(event.target instanceof Element)) return;
     const { target } = event;
     // Form fields handle these keys themselves, and the space bar activates a focused button.
     if (target.closest('select, input, textarea') && !(event.key === ' ' && target === this.slider)) return;
     if (event.key === ' ' && target.closest('button, summary, a')) return;
-    const action = this.#keys[event.key];
+    if (SCROLL_KEYS.has(event.key) && target.closest('.scroll')) return;
+    const action = this.#keys[event.key.length === 1 ? event.key.toLowerCase() : event.key];
     if (!action) return;
     event.preventDefault();
     action();
@@ -88,10 +92,10 @@ export class Controls {
     ArrowLeft: () => this.player.step(-1),
     Home: () => this.player.seek(this.player.begin),
     End: () => (this.player.isLive ? this.player.follow() : this.player.seek(this.player.end)),
-    '+': () => this.player.changeSpeed(1),
-    '-': () => this.player.changeSpeed(-1),
-    '[': () => this.player.changeZoom(-1),
-    ']': () => this.player.changeZoom(1),
+    '+': () => this.player.changeZoom(-1),
+    '-': () => this.player.changeZoom(1),
+    '[': () => this.player.changeSpeed(-1),
+    ']': () => this.player.changeSpeed(1),
     l: () => this.player.follow(),
     v: () => this.showChange(),
   };

@@ -1,95 +1,117 @@
-const FORGET = 5_000;
+/** In milliseconds: how long a hidden page stays connected, how long a connection may deliver nothing, and the pause before a retry. */
+const LINGER = 5_000;
+const TIMEOUT = 15_000;
+const RETRY = 1_000;
+
+/**
+ * Why no events arrive. `detail` is the node's reason for a rejection.
+ * @typedef {{kind: 'connecting'|'lost'|'hidden'|'unauthorized'|'rejected', detail?: string}} Interruption
+ */
 
 /**
  * Callbacks for the events of a node.
  * @typedef {object} Hearers
- * @property {(cluster: object) => void} cluster called after each connection or reconnection
+ * @property {(cluster: object) => void} cluster called before the other events of each connection
  * @property {(frame: object) => void} frame
  * @property {(node: object) => void} node
  * @property {(blocks: object[]) => void} blocks
  * @property {(evidence: object[]) => void} evidence
- * @property {(state: 'connecting'|'live'|'reconnecting'|'asleep') => void} state
+ * @property {(why: Interruption) => void} interrupted
  */
 
-/** Subscribes to the node's events while the page is visible. A page that stays hidden disconnects, so that replicas can stop reporting. */
+/**
+ * Subscribes to the node's events while the page is visible. A page that stays hidden disconnects, so that replicas can stop reporting.
+ * It uses fetch, because an EventSource neither tells why it was rejected nor notices a peer that has vanished.
+ */
 export class Feed {
   /**
    * @param {string} base the base URL of the API
    * @param {Hearers} hearers
    */
   constructor(base, hearers) {
-    this.base = base;
-    this.hearers = hearers;
-    this.evidence = -1;
-    document.addEventListener('visibilitychange', () => this.#see());
-    this.#open();
+    Object.assign(this, { base, hearers });
+    /** Ends the current connection and its retries; null while the page is hidden. @type {?AbortController} */
+    this.connection = null;
+    document.addEventListener('visibilitychange', () => this.#followVisibility());
+    this.#connect();
+    this.#followVisibility();
   }
 
-  #open() {
-    this.hearers.state('connecting');
-    this.events = new EventSource(`${this.base}/feed`);
-    this.events.addEventListener('open', () => this.#greet());
-    this.events.addEventListener('error', () => this.#lose());
-    this.#hear('frame', this.hearers.frame);
-    this.#hear('blocks', this.hearers.blocks);
-    this.#hear('node', (node) => {
-      this.hearers.node(node);
-      if (node.evidence !== this.evidence) this.#askEvidence(node.evidence);
-    });
-  }
-
-  #hear(name, hearer) {
-    this.events.addEventListener(name, (event) => hearer(JSON.parse(event.data)));
-  }
-
-  async #greet() {
-    this.evidence = -1;
-    const cluster = await this.#ask('cluster');
-    if (!cluster) return;
-    this.hearers.cluster(cluster);
-    this.hearers.state('live');
-  }
-
-  async #askEvidence(count) {
-    this.evidence = count;
-    const evidence = await this.#ask('evidence');
-    if (evidence) this.hearers.evidence(evidence);
-  }
-
-  /** Returns the parsed response; null if the node is unreachable, which the event source also detects. */
-  async #ask(what) {
+  async #connect() {
+    const connection = new AbortController();
+    this.connection = connection;
+    let why = { kind: 'lost' };
     try {
-      const answer = await fetch(`${this.base}/${what}`);
-      return answer.ok ? await answer.json() : null;
-    } catch {
-      return null;
+      await this.#read(connection);
+    } catch (error) {
+      if (error instanceof Rejection) why = { kind: error.status === 401 ? 'unauthorized' : 'rejected', detail: error.message };
+    }
+    connection.abort();
+    if (this.connection !== connection) return;
+    this.hearers.interrupted(why);
+    setTimeout(() => this.connection === connection && this.#connect(), RETRY);
+  }
+
+  async #read(connection) {
+    const inTime = async (promise) => {
+      const timer = setTimeout(() => connection.abort(), TIMEOUT);
+      return promise.finally(() => clearTimeout(timer));
+    };
+    const get = async (what) => {
+      const response = await fetch(`${this.base}/${what}`, { signal: connection.signal });
+      if (!response.ok) throw new Rejection(response.status, await response.json().catch(() => null));
+      return response;
+    };
+    const ask = (what) => inTime(get(what).then((response) => response.json()));
+
+    this.#deliver('cluster', await ask('cluster'));
+    const reader = (await inTime(get('feed'))).body.pipeThrough(new TextDecoderStream()).getReader();
+    let evidence = -1;
+    let rest = '';
+    for (let chunk = await inTime(reader.read()); !chunk.done; chunk = await inTime(reader.read())) {
+      const events = (rest + chunk.value).split('\n\n');
+      rest = events.pop();
+      for (const event of events) {
+        const [, name, json] = /^event: (frame|node|blocks)\ndata: (.*)$/s.exec(event) ?? [];
+        if (!name) continue;
+        const data = JSON.parse(json);
+        this.#deliver(name, data);
+        if (name !== 'node' || data.evidence === evidence) continue;
+        evidence = data.evidence;
+        // After a failure, the next status asks again.
+        ask('evidence').then((list) => this.#deliver('evidence', list), () => (evidence = -1));
+      }
     }
   }
 
-  #lose() {
-    this.hearers.state('reconnecting');
-    // The browser reconnects automatically, unless the response was not an event stream. In that case the page must retry.
-    if (this.events.readyState === EventSource.CLOSED) this.#retryLater();
+  /** An error in the page must not look like a lost connection. */
+  #deliver(name, data) {
+    try {
+      this.hearers[name](data);
+    } catch (error) {
+      reportError(error);
+    }
   }
 
-  #retryLater() {
-    clearTimeout(this.retry);
-    this.retry = setTimeout(() => {
-      if (!this.events || this.events.readyState === EventSource.CLOSED) this.#open();
-    }, 1_000);
-  }
-
-  #see() {
-    clearTimeout(this.letGo);
+  #followVisibility() {
+    clearTimeout(this.linger);
     if (document.hidden) {
-      this.letGo = setTimeout(() => {
-        this.events?.close();
-        this.events = null;
-        clearTimeout(this.retry);
-        this.hearers.state('asleep');
-      }, FORGET);
-    } else if (!this.events) {
-      this.#open();
+      this.linger = setTimeout(() => {
+        this.connection?.abort();
+        this.connection = null;
+        this.hearers.interrupted({ kind: 'hidden' });
+      }, LINGER);
+    } else if (!this.connection) {
+      this.hearers.interrupted({ kind: 'connecting' });
+      this.#connect();
     }
+  }
+}
+
+class Rejection extends Error {
+  /** @param {number} status @param {?{detail?: string}} problem */
+  constructor(status, problem) {
+    super(problem?.detail ?? `HTTP status ${status}`);
+    this.status = status;
   }
 }

@@ -4,13 +4,26 @@ const OCCURRENCES = 80_000;
 const FRAMES = 3_000;
 const MESSAGES = 30_000;
 const RARE = 400;
+/** How many of a lane's latest occurrences are searched for an earlier copy of a vote. */
+const RECENT = 50;
+
+/** The longest time that a punctual frame covers, in milliseconds. A longer one comes from a process that was held up. */
+export const FRAME = 200;
 
 /** @typedef {{id: number, name: string}} Member */
 /** @typedef {{chain: string, protocol: string, signatures: string, leaders: string, n: number, f: number, quorum: number, self: ?number, epoch?: number, replicas: Member[]}} Cluster */
 /** @typedef {{at: number, view: number, leader: ?number, kind: string, views?: number}} Entry the replica is in this view from `at` onwards; kind `many` stands for several views of which only the count is known */
 /** @typedef {{at: number, from: number, to: number, heard: ?number, kind: string, view: number, text: ?string}} Message a message sent at `at`; `heard` is null if it was lost */
 /** @typedef {{at: number, replica: ?number, kind: string, text: string}} Note */
-/** @typedef {{from: number, to: number, kind: 'crashed'|'silent'|'paused'}} Outage `to` is Infinity while the outage lasts */
+/**
+ * A period in which a replica did not work, or in which the page does not know what it did.
+ * @typedef {object} Outage
+ * @property {number} from
+ * @property {number} to Infinity while it lasts
+ * @property {'crashed'|'paused'|'unreported'|'unknown'} kind `unreported`: only this replica's reports were missing; `unknown`: the page
+ *   was not watching
+ * @property {string} label
+ */
 
 /** The recent history of one replica. */
 class Lane {
@@ -50,10 +63,16 @@ class Lane {
     return this.outages.findLast((outage) => outage.from <= at && at < outage.to);
   }
 
-  /** @param {number} at @param {Outage['kind']} kind */
-  falls(at, kind) {
+  /** The frame that describes a given time; undefined if no report covers that time. @param {number} at */
+  frameAt(at) {
+    const kind = this.outageAt(at)?.kind;
+    return kind === 'unreported' || kind === 'unknown' ? undefined : this.frames.lastTo(at);
+  }
+
+  /** @param {number} at @param {Outage['kind']} kind @param {string} label */
+  falls(at, kind, label) {
     if (this.outage) return;
-    this.outages.push({ from: at, to: Infinity, kind });
+    this.outages.push({ from: at, to: Infinity, kind, label });
     if (this.outages.length > RARE) this.outages.shift();
   }
 
@@ -105,10 +124,8 @@ export class History {
     if (!this.lanes.includes(lane)) this.lanes = [...this.byId.values()].filter((one) => one === lane || this.lanes.includes(one));
     const at = frame.at + shift;
     const before = lane.frames.newest;
-    if (lane.outage?.kind === 'silent') this.addNote({ at: at - frame.span, replica: lane.id, kind: 'return', text: `${lane.name} is heard again.` });
-    if (!frame.paused || lane.outage?.kind !== 'paused') lane.rises(at - frame.span);
-    if (frame.paused) lane.falls(at, 'paused');
-    const views = before ? Math.max(0, frame.view - before.view) : 0;
+    const views = before && lane.frameAt(at) ? Math.max(0, frame.view - before.view) : 0;
+    this.#resume(lane, frame, at - Math.min(frame.span, FRAME));
     // If many views passed, the frame contains only the newest.
     if (frame.omitted > 0) lane.entries.add({ at: at - frame.span, view: frame.view, leader: null, kind: 'many', views });
     for (const one of frame.occurrences) this.#addOccurrence(lane, { ...one, at: one.at + shift, replica: frame.replica, idleAt: lane.idleAt });
@@ -126,7 +143,7 @@ export class History {
     this.notes.add(note);
     this.unsettled.add(note);
     const lane = this.byId.get(note.replica);
-    if (lane && note.kind === 'crash') lane.falls(note.at, 'crashed');
+    if (lane && note.kind === 'crash') lane.falls(note.at, 'crashed', `${lane.name} is down`);
     if (lane && note.kind === 'start') lane.rises(note.at);
     this.#reach(note.at, note.at);
   }
@@ -150,31 +167,22 @@ export class History {
     }
   }
 
-  /**
-   * Marks replicas as silent if their last frame is too old.
-   * @param {number} now
-   * @param {number} patience how long a replica may send no frame, in milliseconds
-   */
-  hearSilence(now, patience) {
-    for (const lane of this.lanes) {
-      const last = lane.frames.newest;
-      if (!last || lane.outage || now - last.at < patience) continue;
-      lane.falls(last.at, 'silent');
-      this.addNote({ at: last.at, replica: lane.id, kind: 'silence', text: `${lane.name} has fallen silent.` });
-    }
-  }
-
   /** A replica's row in the timeline. Ids have gaps once a replica has left. @param {number} id */
   rowOf(id) {
     return this.lanes.indexOf(this.byId.get(id));
   }
 
-  /** All occurrences in chronological order, for stepping through them. */
-  inOrder() {
-    return this.lanes.flatMap((lane) => lane.occurrences.items).sort((one, other) => one.at - other.at);
+  /** Ends the outage that a frame disproves, and starts a pause that it reports. A simulated crash ends only with a note. */
+  #resume(lane, frame, at) {
+    const kind = lane.outage?.kind;
+    if (kind === 'unreported') this.addNote({ at, replica: null, kind: 'return', text: `The reports of ${lane.name} arrive again.` });
+    if (kind !== 'crashed' && !(kind === 'paused' && frame.paused)) lane.rises(at);
+    if (frame.paused) lane.falls(at, 'paused', `${lane.name} is paused`);
   }
 
   #addOccurrence(lane, occurrence) {
+    const isSameVote = (one) => ['kind', 'view', 'phase', 'block'].every((field) => one[field] === occurrence[field]);
+    if (occurrence.kind === 'voted') occurrence.isCopy = lane.occurrences.items.slice(-RECENT).some(isSameVote);
     lane.occurrences.add(occurrence);
     this.unsettled.add(occurrence);
     const { kind } = occurrence;

@@ -13,6 +13,7 @@ import { inPhase, many, nameOf, short } from './words.js';
  * @property {?number} height
  * @property {number} count
  * @property {?string} phase
+ * @property {boolean} [isCopy] whether the replica has sent this vote before
  * @property {number} idleAt when the replica was last known to be idle before this occurrence
  */
 
@@ -54,14 +55,18 @@ export const kinds = {
   },
   voted: {
     title: 'votes',
-    lesson: 'A signed approval of the block, once per view, sent to the leader of the next view. The vote is on disk before it is sent.',
-    tell: (o) => `${nameOf(o.replica)} sends its ${inPhase(o.phase)}vote for block ${short(o.block)} of view ${o.view} to ${nameOf(o.other)}.`,
+    lesson: 'A signed approval, stored before it is sent to the leader that collects the votes. A replica signs one per view and phase, '
+      + 'but may send copies to others, for example if the certificate is late.',
+    tell: (o) => {
+      const vote = `its ${inPhase(o.phase)}vote for block ${short(o.block)} of view ${o.view}`;
+      return `${nameOf(o.replica)} sends ${o.isCopy ? 'a copy of ' : ''}${vote} to ${nameOf(o.other)}.`;
+    },
     row: 0,
     rank: 0,
   },
   voteHeard: {
     title: 'receives a vote',
-    lesson: 'A vote arrives at the leader that collects them.',
+    lesson: 'A vote arrives at a replica that collects them, usually the next leader.',
     tell: (o) => `The ${inPhase(o.phase)}vote of ${nameOf(o.other)} for view ${o.view} reaches ${nameOf(o.replica)}.`,
     row: 1,
     rank: 0,
@@ -96,7 +101,8 @@ export const kinds = {
   },
   complained: {
     title: 'complains',
-    lesson: 'A signed "I give up this view", with the highest certificate the replica knows, sent to the leader of the next view.',
+    lesson: 'A signed "I give up this view", with the highest certificate the replica knows. It goes to the next leader other than the '
+      + 'sender itself, and may go to later leaders too.',
     tell: (o) => `${nameOf(o.replica)} complains about view ${o.view} to ${nameOf(o.other)}.`,
     row: 0,
     rank: 2,

@@ -1,7 +1,7 @@
 import { drawArrows } from './arrows.js';
 import { drawBands, drawChanges, drawOutage, nameOutage } from './bands.js';
 import { drawLens, Lens, scaleOf } from './lens.js';
-import { drawMarks, drawSelection } from './marks.js';
+import { drawMarks, drawRing } from './marks.js';
 import { duration, idOf, members } from './words.js';
 
 const STRIP = 40;
@@ -11,7 +11,7 @@ const LEAST = 26;
 /** The height of all lanes in a narrow window, where the cards above them already fill the first screen. */
 const ROOM = 560;
 const NARROW = 900;
-const REACH = 11;
+const OUTAGES = { crashed: 'crashed', paused: 'paused', unreported: 'no reports', unknown: 'unknown' };
 
 /**
  * The layout of time and replicas on the canvas.
@@ -74,24 +74,30 @@ export class Lanes {
     this.#eachOutage(field, drawOutage);
     const detail = this.#detail(field);
     drawArrows(field, this.history.messages, detail);
-    this.drawn = this.history.lanes.flatMap((lane, index) => drawMarks(field, lane, index, detail, this.player.selected));
-    this.#eachOutage(field, nameOutage);
     this.#drawNotes(field);
     g.restore();
-    this.selection = this.drawn.find((mark) => mark.occurrence === this.player.selected) ?? null;
-    if (this.selection) drawSelection(field, this.selection);
     this.#drawAxis(field);
     this.#drawNames(field);
+    // Marks are not clipped, because those at the playhead reach beyond it.
+    this.drawn = this.history.lanes.flatMap((lane, index) => drawMarks(field, lane, index, detail, this.player.selected));
+    this.#eachOutage(field, nameOutage);
+    this.selection = this.drawn.find((mark) => mark.occurrence === this.player.selected) ?? null;
+  }
+
+  /** Highlights a mark until the next redraw. @param {import('./marks.js').Mark} mark */
+  ring(mark) {
+    drawRing(this.canvas.getContext('2d'), this.palette, mark);
   }
 
   /**
    * The mark at a point of the canvas, if there is one.
    * @param {number} x
    * @param {number} y
+   * @param {number} reach the greatest distance, in pixels
    */
-  markAt(x, y) {
+  markAt(x, y, reach) {
     let best = null;
-    let least = REACH;
+    let least = reach;
     for (const mark of this.drawn) {
       const distance = Math.hypot(mark.x - x, mark.y - y);
       if (distance < least) [best, least] = [mark, distance];
@@ -125,7 +131,7 @@ export class Lanes {
   #field() {
     const { head, span } = this.player;
     const left = this.width < 560 ? 34 : 86;
-    const right = this.width - (this.width < 560 ? 10 : 26);
+    const right = this.width - (this.width < 560 ? 14 : 26);
     const from = head - span;
     const lens = this.lens.within(from, head);
     return {
@@ -232,7 +238,8 @@ export class Lanes {
       const entry = one.viewAt(to);
       const outage = one.outageAt(to);
       const leads = !outage && entry?.leader === one.id;
-      g.fillStyle = outage ? palette.alarm : palette.leader(one.id);
+      // Missing reports do not show that a replica has failed.
+      g.fillStyle = !outage ? palette.leader(one.id) : one.frameAt(to) ? palette.alarm : palette.quiet;
       g.beginPath();
       g.roundRect(0, top + 3, narrow ? 28 : 78, lane - 6, 6);
       g.globalAlpha = leads || outage ? 1 : 0.16;
@@ -245,7 +252,8 @@ export class Lanes {
       g.fillText(idOf(one.id), narrow ? 6 : 10, roomy ? top + lane / 2 - 9 : top + lane / 2);
       if (!roomy) return;
       g.font = '11px system-ui, sans-serif';
-      g.fillText(outage ? outage.kind : entry ? `${leads ? 'leads' : 'view'} ${entry.view}` : 'no reports', 10, top + lane / 2 + 9, 64);
+      const state = outage ? OUTAGES[outage.kind] : entry ? `${leads ? 'leads' : 'view'} ${entry.view}` : 'no reports';
+      g.fillText(state, 10, top + lane / 2 + 9, 64);
       if (lane >= 72) g.fillText(members.get(one.id) ?? '', 10, top + lane / 2 - 26, 64);
     });
   }

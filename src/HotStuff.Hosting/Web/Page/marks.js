@@ -5,6 +5,8 @@ import { kinds } from './kinds.js';
 const ROOMY = 7;
 const CROWDED = 2.5;
 const ROWS = 4;
+/** How far the ring around a mark reaches beyond it, in pixels. */
+const RING = 7;
 
 /**
  * A mark on the canvas.
@@ -28,45 +30,54 @@ export function drawMarks(field, lane, index, detail, selected) {
   const least = detail >= ROOMY ? 0 : detail >= CROWDED ? 1 : 2;
   if (least === 2) drawDensity(field, lane, index);
   const r = Math.min(7, field.lane / (field.lane < 56 ? 7 : 11));
-  const nudge = least === 0 ? 5 * r : r;
-  const ends = new Array(ROWS).fill(-Infinity);
-  const drawn = [];
-  const { items } = lane.occurrences;
+  const marks = place(field, lane, index, least, selected, r);
   const inks = new Map();
   const leaderOf = leaders(lane);
-  for (let i = lane.occurrences.countTo(field.from); i < items.length && items[i].at <= field.to; i++) {
-    const occurrence = items[i];
-    const kind = kinds[occurrence.kind];
-    if (!kind || (kind.rank < least && occurrence !== selected)) continue;
-    const row = field.lane < 56 ? kind.row >> 1 : kind.row;
-    const at = field.x(occurrence.at);
-    // Place simultaneous marks side by side, unless that moves a mark too far from its time.
-    const x = at < ends[row] && ends[row] - at < nudge ? ends[row] : at;
-    if (x < ends[row] && occurrence !== selected) continue;
-    ends[row] = x + 2 * r + 1;
+  const { g } = field;
+  for (const { x, y, occurrence } of marks) {
     const leader = leaderOf(occurrence);
     if (!inks.has(leader)) inks.set(leader, field.palette.ink(leader));
-    const y = field.y(index) + rowCentre(field.lane, row);
-    const { g } = field;
     g.save();
     g.translate(x, y);
     g.lineJoin = 'round';
     g.lineCap = 'round';
     glyphs[occurrence.kind]?.(g, r, inks.get(leader));
     g.restore();
-    drawn.push({ x, y, r, occurrence });
   }
-  return drawn;
+  return marks;
+}
+
+/** Places the marks from the given rank upwards, so that each is whole and none covers another. */
+function place(field, lane, index, least, selected, r) {
+  const nudge = least === 0 ? 5 * r : r;
+  const pitch = 2 * r + 1;
+  const rows = Array.from({ length: ROWS }, () => []);
+  for (const occurrence of lane.occurrences.between(field.from, field.to)) {
+    const kind = kinds[occurrence.kind];
+    if (!kind || (kind.rank < least && occurrence !== selected)) continue;
+    const row = field.lane < 56 ? kind.row >> 1 : kind.row;
+    const at = field.x(occurrence.at);
+    // Place simultaneous marks side by side, unless that moves a mark too far from its time.
+    const x = Math.max(at, (rows[row].at(-1)?.x ?? -Infinity) + pitch);
+    if (x - at < nudge || occurrence === selected) rows[row].push({ x, y: field.y(index) + rowCentre(field.lane, row), r, occurrence });
+  }
+  for (const row of rows) {
+    // Marks at the playhead would be nudged off the canvas, so they move back.
+    let limit = field.width - r - RING;
+    for (let i = row.length - 1; i >= 0 && row[i].x > limit; i--, limit -= pitch) row[i].x = limit;
+  }
+  return rows.flat();
 }
 
 /**
- * Draws a ring around the selected mark.
- * @param {import('./lanes.js').Field} field
+ * Draws a ring around the mark that is explained.
+ * @param {CanvasRenderingContext2D} g
+ * @param {import('./palette.js').Palette} palette
  * @param {Mark} mark
  */
-export function drawSelection({ g, palette }, mark) {
+export function drawRing(g, palette, mark) {
   g.beginPath();
-  g.arc(mark.x, mark.y, mark.r + 5, 0, 2 * Math.PI);
+  g.arc(mark.x, mark.y, mark.r + RING - 2, 0, 2 * Math.PI);
   g.strokeStyle = palette.accent;
   g.lineWidth = 2.5;
   g.stroke();
@@ -95,7 +106,7 @@ function drawDensity(field, lane, index) {
   g.globalAlpha = 0.5;
   for (const frame of lane.frames.between(from, to)) {
     if (frame.views === 0 || frame.span <= 0) continue;
-    const start = x(frame.at - frame.span);
+    const start = x(Math.max(from, frame.at - frame.span));
     const width = Math.max(1, x(frame.at) - start - 0.5);
     const perSecond = (1000 * frame.views) / frame.span;
     const height = Math.min(tallest, tallest * (Math.log10(1 + perSecond) / 3));

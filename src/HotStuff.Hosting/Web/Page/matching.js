@@ -21,10 +21,10 @@ export class Matching {
         this.#hear(`proposal ${o.block}`, 'proposal', o);
         break;
       case 'voted':
-        this.#say(`vote ${o.replica} ${o.view} ${o.phase}`, o);
+        this.#say(`vote ${o.replica} ${o.other} ${o.view} ${o.phase}`, o);
         break;
       case 'voteHeard':
-        this.#hear(`vote ${o.other} ${o.view} ${o.phase}`, 'vote', o);
+        this.#hear(`vote ${o.other} ${o.replica} ${o.view} ${o.phase}`, 'vote', o);
         break;
       case 'complained':
         this.#say(`complaint ${o.replica} ${o.other} ${o.view}`, o);

@@ -28,6 +28,11 @@ export class Metrics {
     this.view = { number: view, since: at };
   }
 
+  /** A view that began before a gap has no known duration. @param {import('./history.js').Note} note */
+  note({ kind }) {
+    if (kind === 'gap') this.view = { number: -1, since: 0 };
+  }
+
   /** @param {object} frame */
   frame(frame) {
     const before = this.last.get(frame.replica);

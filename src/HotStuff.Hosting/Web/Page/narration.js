@@ -11,7 +11,11 @@ export const TROUBLE = 2;
 export const CHANGE = 3;
 
 /** @typedef {{at: number, weight: number, text: string}} Sentence */
-/** @typedef {{at: number, from: number, to: number, view: number, next: number}} Change a failed view, from its start to the start of the next view; `to` is Infinity until a replica enters that view */
+/** @typedef {{at: number, from: number, to: number, view: number, next: ?number}} Change a failed view, from its start to the start of the
+ * next view; `to` is Infinity until a replica enters that view, and `next` is null if the page did not see the end */
+
+/** The notes that report no failure or recovery of a replica. */
+const NOTE_WEIGHTS = { client: ROUTINE, gap: NOTABLE, contact: NOTABLE };
 
 const WHY_COMMITTED = {
   chained: 'three blocks of consecutive views are certified',
@@ -55,7 +59,15 @@ export class Narration {
   note(note) {
     const lane = this.history.byId.get(note.replica);
     const says = lane && !note.text.startsWith(lane.name) ? `${lane.name} ${note.text}` : note.text;
-    this.#say(note.at, note.kind === 'client' ? ROUTINE : TROUBLE, says.endsWith('.') ? says : `${says}.`);
+    this.#say(note.at, NOTE_WEIGHTS[note.kind] ?? TROUBLE, says.endsWith('.') ? says : `${says}.`);
+    if (note.kind === 'gap') this.#forget(note.at);
+  }
+
+  /** A view that was open before a gap may have had a proposal or a certificate during it. */
+  #forget(at) {
+    this.views.clear();
+    this.recovering = null;
+    for (const change of this.changes.items) if (change.to === Infinity) Object.assign(change, { to: at, next: null });
   }
 
   /** @param {import('./kinds.js').Occurrence} o */
@@ -80,8 +92,8 @@ export class Narration {
         view.proposed = true;
         break;
       case 'voted':
-        // In the fast protocol, all replicas collect the votes.
-        if (this.history.cluster.protocol !== 'fast') view.collector = o.other;
+        // In the fast protocol, all replicas collect the votes. The view's own leader gets only early phases and copies.
+        if (this.history.cluster.protocol !== 'fast' && !o.isCopy && o.other !== view.leader) view.collector ??= o.other;
         break;
       case 'certified':
         this.#certify(view, o);
@@ -118,14 +130,17 @@ export class Narration {
     // The view's timer did not run while the replica was idle.
     if (o.idleAt > (view.since ?? -Infinity)) view.since = o.idleAt;
     this.changes.add({ at: o.at, from: view.since ?? o.at, to: Infinity, view: view.number, next: view.number + 1 });
-    const waited = waitedFor(view, o.at) ?? 'too long';
-    this.#say(o.at, TROUBLE, `${nameOf(o.replica)} has waited ${waited} in view ${view.number}: ${this.#suspicion(view)}. It stops voting, and complains to the next leader.`);
+    const waited = `${nameOf(o.replica)} has waited ${waitedFor(view, o.at) ?? 'too long'} in view ${view.number}`;
+    this.#say(o.at, TROUBLE, `${waited}: ${this.#suspicion(view)}. It stops voting, and complains.`);
   }
 
   /** Names the likely cause of a timeout: the view's leader did not propose, or the next leader did not collect the votes. */
   #suspicion(view) {
-    if (!view.proposed) return `${view.leader == null ? 'its leader' : nameOf(view.leader)} proposes nothing`;
-    return view.collector == null ? 'its block has no certificate' : `its votes went to ${nameOf(view.collector)}, which leads the next view, and no certificate came back`;
+    if (view.collector != null) return `its votes went to ${nameOf(view.collector)}, and no certificate came back`;
+    if (view.proposed) return 'its block has no certificate';
+    // The page may have missed the proposal of a view whose start it did not see.
+    if (view.since === undefined) return 'no certificate has arrived';
+    return `no proposal has arrived from ${view.leader == null ? 'its leader' : nameOf(view.leader)}`;
   }
 
   #certify(view, o) {
@@ -134,7 +149,7 @@ export class Narration {
       return;
     }
     // Each complaint carries its sender's last vote (docs/internals/protocol.md, modification 3).
-    const open = this.changes.items.findLast((change) => change.view === view.number);
+    const open = this.#openChange(view);
     if (open) open.to = Math.min(open.to, o.at);
     const instead = view.collector == null || view.collector === o.replica ? '' : ` that ${nameOf(view.collector)} did not`;
     this.#say(o.at, TROUBLE, `${nameOf(o.replica)} finds ${this.#quorum()} votes of view ${o.view} in the complaints, and forms the certificate${instead}: view ${o.view + 1} begins${instead ? `, led by ${nameOf(view.collector)}` : ''}.`);
@@ -145,7 +160,7 @@ export class Narration {
     if (view.changed) return;
     view.changed = true;
     const failed = this.#view(o.view - 1);
-    const open = this.changes.items.findLast((change) => change.view === failed.number);
+    const open = this.#openChange(failed);
     if (open) open.to = Math.min(open.to, o.at);
     else this.changes.add({ at: o.at, from: failed.since ?? o.at, to: o.at, view: failed.number, next: o.view });
     this.recovering ??= { since: failed.since ?? o.at, view: failed.number };
@@ -160,15 +175,16 @@ export class Narration {
     const next = nameOf(view.leader ?? o.other);
     const certifier = failed.certifier == null ? null : nameOf(failed.certifier);
     const collected = `collected ${this.#quorum()} complaints into a timeout certificate`;
-    const end = certifier === next ? `${next} ${collected} and leads view ${view.number}` : `${certifier ?? 'somebody'} ${collected}; ${next} leads view ${view.number}`;
-    return `${failure} ${waited ? `After ${waited} ` : ''}${complainers} complained; ${end}.`;
+    const ended = certifier ? `${certifier} ${collected}` : 'a timeout certificate ended the view';
+    const end = certifier === next ? `${ended} and leads view ${view.number}` : `${ended}, and ${next} leads view ${view.number}`;
+    return `${failure} ${waited ? `After ${waited}` : 'Then'} ${complainers} complained; ${end}.`;
   }
 
   #failure(failed, at) {
     const outage = this.history.byId.get(failed.leader)?.outageAt(at);
     if (outage?.kind === 'crashed') return failed.proposed ? 'crashed before its block was certified' : 'was down';
     if (outage?.kind === 'paused') return 'was paused';
-    if (!failed.proposed) return 'fell silent';
+    if (!failed.proposed) return 'no proposal arrived';
     return `its block got no certificate${failed.collector == null ? '' : `: its votes went to ${nameOf(failed.collector)}`}`;
   }
 
@@ -183,6 +199,10 @@ export class Narration {
     } else if (o.count > 0) {
       this.#say(o.at, NOTABLE, `${nameOf(o.replica)} commits ${block}, ${many(o.count, 'command')}, because ${WHY_COMMITTED[this.history.cluster.protocol] ?? 'a quorum supports it'}.`);
     }
+  }
+
+  #openChange(view) {
+    return this.changes.items.findLast((change) => change.view === view.number && change.next !== null);
   }
 
   #quorum() {

@@ -1,3 +1,5 @@
+import { TROUBLE } from './narration.js';
+
 /** Playback speeds, as multiples of real time. */
 export const SPEEDS = [0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10];
 
@@ -13,10 +15,12 @@ const ZOOMS = [0.1, 0.2, 0.5, 1, 2, 5];
 export class Player {
   /**
    * @param {import('./history.js').History} history
+   * @param {import('./narration.js').Narration} narration
    * @param {?() => number} now the end of a live time line; null for a finished run
    */
-  constructor(history, now = null) {
+  constructor(history, narration, now = null) {
     this.history = history;
+    this.narration = narration;
     this.now = now;
     this.follows = now !== null;
     this.plays = this.follows;
@@ -24,7 +28,7 @@ export class Player {
     this.speed = now ? 1 : 0.05;
     this.zoom = 1;
     this.span = this.targetSpan;
-    /** @type {?import('./kinds.js').Occurrence} */
+    /** @type {?(import('./kinds.js').Occurrence|import('./narration.js').Sentence)} */
     this.selected = null;
     this.steps = null;
     this.listeners = [];
@@ -105,15 +109,22 @@ export class Player {
     this.#changed();
   }
 
+  /** Pauses where it is, to explain an occurrence; null only ends a selection. @param {?import('./kinds.js').Occurrence} occurrence */
+  select(occurrence) {
+    this.selected = occurrence;
+    if (occurrence) this.pause();
+    else this.#changed();
+  }
+
   /**
-   * Pauses at the next or previous occurrence.
+   * Pauses at the next or previous occurrence, or at a sentence about a failure or a recovery.
    * @param {1|-1} direction
    */
   step(direction) {
     if (this.isLive && this.speed === 1) this.speed = STEPPING;
     this.plays = false;
     this.follows = false;
-    if (!this.steps || this.steps.changes !== this.history.changes) this.steps = { changes: this.history.changes, list: this.history.inOrder() };
+    if (this.steps?.changes !== this.history.changes) this.steps = { changes: this.history.changes, list: this.#stops() };
     const { list } = this.steps;
     const current = this.selected ? list.indexOf(this.selected) : -1;
     const next = current >= 0 ? current + direction : this.#nearest(list, direction);
@@ -161,12 +172,14 @@ export class Player {
     else if (!this.isLive) this.pause();
   }
 
+  /** The sort is stable, so a sentence follows the occurrences that it sums up. */
+  #stops() {
+    const sentences = this.narration.sentences.items.filter(({ weight }) => weight >= TROUBLE);
+    return [...this.history.lanes.flatMap((lane) => lane.occurrences.items), ...sentences].sort((one, other) => one.at - other.at);
+  }
+
   #nearest(list, direction) {
-    if (direction > 0) {
-      const next = list.findIndex((occurrence) => occurrence.at > this.head);
-      return next;
-    }
-    return list.findLastIndex((occurrence) => occurrence.at < this.head);
+    return direction > 0 ? list.findIndex(({ at }) => at >= this.head) : list.findLastIndex(({ at }) => at <= this.head);
   }
 
   #changed() {

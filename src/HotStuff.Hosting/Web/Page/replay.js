@@ -18,7 +18,7 @@ function replay() {
   const metrics = new Metrics(Math.max(1, trace.duration / POINTS), 2 * POINTS, true);
   history.listen(narration);
   history.listen(metrics);
-  const player = new Player(history);
+  const player = new Player(history, narration);
   for (const note of trace.notes) history.addNote(note);
   for (const frame of trace.frames) history.addFrame(frame);
   for (const message of trace.messages) history.addMessage(message);

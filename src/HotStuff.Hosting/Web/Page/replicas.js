@@ -9,8 +9,6 @@ export class Replicas {
    */
   constructor(history, player) {
     Object.assign(this, { history, player });
-    /** The serving node's current status; null in a simulated run, and while the node does not answer. */
-    this.node = null;
     /** The height of each replica's newest committed proposal. @type {Map<number, number>} */
     this.proposed = new Map();
   }
@@ -22,16 +20,18 @@ export class Replicas {
     }
   }
 
-  update() {
-    const { history, node, player } = this;
+  /** @param {?object} node the serving node's current status, if there is one */
+  update(node) {
+    const { history, player } = this;
     const hasReports = !player.isLive || history.lanes.length > 1;
     byId('reported').hidden = !hasReports;
     byId('observed').hidden = hasReports;
     const seenOf = (id) => node?.health.replicas.find((replica) => replica.id === id);
     setRows('replicas', history.cluster.replicas.map(({ id, name, host }) => {
       const seen = seenOf(id);
-      const condition = seen ? conditionOf(seen) : node ? 'does not vote' : 'unknown';
-      const details = hasReports ? reportOf(history.byId.get(id), player.head) : [this.#lastMessage(id, seen), this.#lastBlock(id), host];
+      const lane = history.byId.get(id);
+      const condition = seen ? conditionOf(seen, lane) : node ? 'does not vote' : 'unknown';
+      const details = hasReports ? reportOf(lane, player.head) : [this.#lastMessage(id, seen), node ? this.#lastBlock(id) : '', host];
       return [name, ...(player.isLive ? [condition] : []), ...details];
     }));
     history.cluster.replicas.forEach(({ id }, row) => {
@@ -53,8 +53,9 @@ export class Replicas {
   }
 }
 
-function conditionOf({ findings }) {
-  return findings.map(({ text }) => text).join('; ') || 'working';
+function conditionOf({ findings }, lane) {
+  // A paused replica counts as working until the node has noticed its silence, although the node only knows that it is connected.
+  return findings.map(({ text }) => text).join('; ') || (lane.outage?.kind === 'paused' ? 'connected' : 'working');
 }
 
 /** Explains why replicas that work have no lane. */
@@ -67,9 +68,9 @@ function whyUnreported(node, history) {
 }
 
 function reportOf(lane, at) {
-  const frame = lane.frames.lastTo(at);
-  if (!frame) return ['no reports', '', '', '', '', '', ''];
+  const frame = lane.frameAt(at);
   const outage = lane.outageAt(at);
+  if (!frame) return [outage?.kind === 'unknown' ? 'unknown' : 'no reports', '', '', '', '', '', ''];
   const { view, leader } = lane.viewAt(at) ?? frame;
   return [
     outage ? outage.kind : leader === lane.id ? 'leads' : 'follows',

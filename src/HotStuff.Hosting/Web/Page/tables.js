@@ -28,11 +28,16 @@ export class Tables {
     setRows('evidence', evidence.map(({ culprit, view, kind, text }) => [typeof culprit === 'number' ? nameOf(culprit) : culprit, view, kind, text]));
   }
 
-  /** @param {object} node */
+  /** @param {?object} node null withdraws the facts about the present; counts of past events stay true */
   showNode(node) {
+    byId('no-facts').hidden = node !== null;
+    byId('management').hidden = !node?.members.length;
+    setItems('members', node?.members ?? [], (member) => element('li', {}, member));
+    if (!node) {
+      setRows('facts', []);
+      return;
+    }
     this.#showService(node.service);
-    byId('management').hidden = !node.members?.length;
-    setItems('members', node.members ?? [], (member) => element('li', {}, member));
     const refusals = Object.entries(node.refusals ?? {}).filter(([, count]) => count > 0);
     byId('no-refusals').hidden = refusals.length > 0;
     setRows('refusals', refusals.sort((a, b) => b[1] - a[1]));
@@ -52,7 +57,6 @@ export class Tables {
       ['oldest block kept', `height ${number(node.oldest ?? 0)}`],
       ['ready', node.ready ? 'yes' : 'no'],
     ]);
-    setText(byId('node-name'), nameOf(Number(String(node.id).replace(/^r/, ''))));
   }
 
   #showService(service) {
