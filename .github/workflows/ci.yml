@@ -8,7 +8,7 @@ jobs:
       fail-fast: false
       matrix:
         # The stages of .ci/run all, in parallel.
-        stage: [build, quick, libraries, manual, samples, program, lifetime, network, protocol, simulator]
+        stage: [build, quick, libraries, manual, samples, program, browser, lifetime, network, protocol, simulator]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     steps:
