@@ -11,4 +11,7 @@ internal sealed record Backoff(TimeSpan First, TimeSpan Max)
 
     /// <summary>The pause that follows <paramref name="previous"/>, which is zero before the first.</summary>
     public TimeSpan After(TimeSpan previous) => TimeSpan.FromTicks(Math.Clamp(2 * previous.Ticks, First.Ticks, Max.Ticks));
+
+    /// <summary>The pause that follows this many earlier ones.</summary>
+    public TimeSpan At(int earlier) => TimeSpan.FromTicks((long)Math.Min(First.Ticks * Math.Pow(2, earlier), Max.Ticks));
 }

@@ -287,6 +287,9 @@ internal sealed class Replica
                 break;
             case ReplicaEvent.InquiryReceived received:
                 _recoverySteps.OnRequest(received.Inquiry.Value);
+                // A request with a nonce is itself a retry. If those ended the backoff, two waiting replicas would keep each other busy.
+                if (received.Inquiry.Value.Number == 0)
+                    EndBackoffFor(received.Inquiry.Value.Sender);
                 break;
             case ReplicaEvent.RecollectionReceived received:
                 _recoverySteps.OnResponse(received.Recollection.Value);
@@ -333,12 +336,35 @@ internal sealed class Replica
                 break;
             case ReplicaEvent.PeerAuthenticated proven:
                 _recoverySteps.OnAuthenticated(proven.Peer);
+                if (!proven.IsReminder)
+                    EndBackoffFor(proven.Peer);
+                break;
+            case ReplicaEvent.Resumed:
+                _recoverySteps.AnnounceReturn();
+                EndBackoffFor(Self);
                 break;
             case ReplicaEvent.TimerFired fired:
                 OnTimer(fired.Timer);
                 break;
             default:
                 throw new ArgumentException($"not an event of the protocol: {happened}", nameof(happened));
+        }
+    }
+
+    /// <summary>A validator that is back may complete a quorum, but has missed what the others repeat.</summary>
+    private void EndBackoffFor(ReplicaId returned)
+    {
+        if (!Committee.Contains(returned))
+            return;
+        End(_pacemaker.Complaints, TimerKind.Complaint);
+        End(_recovery.Retries, TimerKind.Inquiry);
+        End(_ending.Retries, TimerKind.End);
+
+        // A short timer keeps running, so that a peer can neither put off a copy nor cause more than the prompt ones.
+        void End(Retries retries, TimerKind timer)
+        {
+            if (retries.EndBackoff())
+                _outbox.StartTimer(timer, TimeSpan.FromMilliseconds(1));
         }
     }
 

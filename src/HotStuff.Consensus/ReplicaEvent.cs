@@ -153,9 +153,18 @@ internal abstract record ReplicaEvent
         internal override Epoch? InEpoch => null;
     }
 
+    /// <summary>The host has dropped the peers' messages for a while, although the links stayed up.</summary>
+    internal sealed record Resumed : ReplicaEvent
+    {
+        internal override Epoch? InEpoch => null;
+    }
+
     /// <summary>A peer completed a handshake. Earlier messages may be lost.</summary>
     public sealed record PeerAuthenticated(ReplicaId Peer) : ReplicaEvent
     {
+        /// <summary>Whether the link has been up all along, and the host only wants the certificates resent.</summary>
+        internal bool IsReminder { get; init; }
+
         internal override Epoch? InEpoch => null;
     }
 

@@ -38,7 +38,7 @@ public sealed class EpochMutations(ITestOutputHelper output) : MutationTests(out
         new(
             "the signature on an epoch's end is not resent",
             EpochEnding,
-            "outbox.StartTimer(TimerKind.End, _retryPause);",
+            "outbox.StartTimer(TimerKind.End, Retries.Next(setup.Committee.Size - 1));",
             "",
             ["lost ends"],
             Standstill),

@@ -53,7 +53,7 @@ public sealed class LivenessMutations(ITestOutputHelper output) : MutationTests(
         new(
             "complaints are not sent again",
             ViewChange,
-            "outbox.StartTimer(TimerKind.Complaint, Backoff.ForPeers(collectors.Count, setup.Options.Pacemaker.ComplaintRetry).Max);",
+            "outbox.StartTimer(TimerKind.Complaint, pacemaker.Complaints.Next(collectors.Count));",
             "",
             ["worlds chained"],
             ["EventualCommit", "ViewSync", "SameState"]) { FirstSeed = 5 },

@@ -118,7 +118,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
     public async Task AskHeightsAsync(Func<EpochLinks, IReadOnlyList<NodeStatus?>, bool> take)
     {
         var (start, timeout) = (_time.GetTimestamp(), options.ResendAfter);
-        for (var pause = Shorter(FirstPause, options.ResendAfter); Left() > TimeSpan.Zero; pause = Shorter(pause * 2, options.ResendAfter))
+        for (var pause = Pauses.First; Left() > TimeSpan.Zero; pause = Pauses.After(pause))
         {
             // Unlike a query, a status request costs little, and an overloaded replica may drop it.
             var (replicas, asked) = (links.Current, _time.GetTimestamp());
@@ -181,6 +181,8 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
 
     public void Answered(ReplicaLink from, EpochProposed answer) => Find<EpochProposed>(answer.Id)?.Answer(from, answer);
 
+    private Backoff Pauses => field ??= new(Shorter(FirstPause, options.ResendAfter), options.ResendAfter);
+
     private static TimeSpan Shorter(TimeSpan a, TimeSpan b) => a < b ? a : b;
 
     private static TimeSpan Longer(TimeSpan a, TimeSpan b) => a > b ? a : b;
@@ -219,9 +221,9 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         // Each epoch has its own collector and id.
         for (var deadline = new QueryDeadline(this, id); deadline.Left() > TimeSpan.Zero; id = NextId())
         {
-            var (collector, pause, repeatAt) = (collect(links.Current), Shorter(FirstPause, options.ResendAfter), options.ResendAfter);
+            var (collector, pause, repeatAt) = (collect(links.Current), Pauses.First, options.ResendAfter);
             using var open = Open(id, collector);
-            for (; collector.Replicas == links.Current && deadline.Left() > TimeSpan.Zero; pause = Shorter(pause * 2, options.ResendAfter))
+            for (; collector.Replicas == links.Current && deadline.Left() > TimeSpan.Zero; pause = Pauses.After(pause))
             {
                 var asked = _time.GetTimestamp();
                 if (deadline.Elapsed >= repeatAt && collector.TryForgetSilent())

@@ -1,3 +1,5 @@
+using HotStuff.Consensus;
+
 namespace HotStuff.Client.Sessions;
 
 /// <summary>Decides how long a batch waits for its answer before it is retried. Thread-safe.</summary>
@@ -49,6 +51,6 @@ internal sealed class RetryTimer(ClientOptions options)
         var adapted = Math.Min(LatenciesInTimeout * MinLatency.Ticks, options.OverallTimeout.Ticks / 2);
         var first = Math.Max(_resendAfter.Ticks, adapted);
         var max = Math.Max(MaxBackoff * _resendAfter.Ticks, first);
-        return TimeSpan.FromTicks((long)Math.Min(first * Math.Pow(2, timeouts), max));
+        return new Backoff(TimeSpan.FromTicks(first), TimeSpan.FromTicks(max)).At(timeouts);
     }
 }

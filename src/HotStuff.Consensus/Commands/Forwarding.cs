@@ -11,7 +11,7 @@ internal sealed class Forwarding(
 {
     private const int TicksInTimeout = 4;
 
-    // The pause between two copies of a batch to one peer doubles from half a view timeout to four base timeouts.
+    // In ticks. The pause between two copies of a batch to one peer doubles from half a view timeout to four base timeouts.
     private const int FirstPause = TicksInTimeout / 2;
     private const int MaxPause = 4 * TicksInTimeout;
 
@@ -147,19 +147,23 @@ internal sealed class Forwarding(
 
     private SentCopies CopiesOf(CommandBatch pending) => mempool.Find(pending.Key)!.Forwarded;
 
-    private bool IsDue(SentCopies copies, ReplicaId peer) =>
-        copies.To(peer) is not { } last || (_ticks >= last.DueTick && Queues.HasSent(peer, last.QueuedBy));
+    /// <summary>While the chain is halted, batches are repeated no more often than the complaint.</summary>
+    private bool IsDue(SentCopies copies, ReplicaId peer) => copies.To(peer) is not { } last
+        || (_ticks >= last.DueTick && Queues.HasSent(peer, last.QueuedBy)
+            && !(pacemaker.Complaints.AreBackingOff && pacemaker.Complaints.Copies == last.Complaints));
 
     /// <summary>Only first copies may go ahead of votes. Others are dropped from the send queue once their batches are committed.</summary>
     private void Send(ReplicaId peer, ImmutableArray<CommandBatch> batches, SentCopies[] copies, bool isBulk)
     {
         // The ticks themselves slow down when the view timeout backs off.
         var maxPause = Math.Max(FirstPause, (int)(MaxPause * options.Pacemaker.BaseTimeout / pacemaker.Timeout));
+        var tick = options.Pacemaker.BaseTimeout / TicksInTimeout;
+        var backoff = new Backoff(FirstPause * tick, maxPause * tick);
         foreach (var ofBatch in copies)
         {
             var last = ofBatch.To(peer);
-            var pause = last is null ? FirstPause : Math.Min(2 * last.Pause, maxPause);
-            ofBatch.Add(new(peer, pause, _ticks + pause, Queues.Now + pacemaker.Timeout));
+            var pause = backoff.After(last?.Pause ?? TimeSpan.Zero);
+            ofBatch.Add(new(peer, pause, _ticks + (long)(pause / tick), Queues.Now + pacemaker.Timeout, pacemaker.Complaints.Copies));
             isBulk |= last is not null;
         }
 

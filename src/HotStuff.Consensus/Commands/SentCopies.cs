@@ -18,8 +18,9 @@ internal sealed class SentCopies
     }
 
     /// <param name="Peer">The recipient.</param>
-    /// <param name="Pause">The ticks of the forwarding timer between this copy and the next.</param>
-    /// <param name="DueTick">The tick at which the pause ends.</param>
+    /// <param name="Pause">The time until the next copy, if the view timeout is the base timeout.</param>
+    /// <param name="DueTick">The tick of the forwarding timer at which the pause ends.</param>
     /// <param name="QueuedBy">A time by which the copy was in the send queue, even if it first waited for an fsync.</param>
-    internal sealed record Copy(ReplicaId Peer, int Pause, long DueTick, TimeSpan QueuedBy);
+    /// <param name="Complaints">The number of complaints that the replica had sent by then.</param>
+    internal sealed record Copy(ReplicaId Peer, TimeSpan Pause, long DueTick, TimeSpan QueuedBy, long Complaints);
 }

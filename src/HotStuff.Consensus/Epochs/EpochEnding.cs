@@ -16,7 +16,8 @@ internal sealed class EpochEnding(
     private EndStatement? _executedByPeers;
 
     private EndCertificate? _endCertificate;
-    private TimeSpan _retryPause;
+
+    public Retries Retries { get; } = new(setup.Options.Pacemaker);
 
     public int Count => _ends.Count;
 
@@ -56,8 +57,7 @@ internal sealed class EpochEnding(
         var isSigned = share.Share.Signature != Signature.None;
         if (isSigned)
             outbox.Add(new Effect.Broadcast(share));
-        _retryPause = Backoff.ForPeers(setup.Committee.Size - 1, setup.Options.Pacemaker.ComplaintRetry).After(_retryPause);
-        outbox.StartTimer(TimerKind.End, _retryPause);
+        outbox.StartTimer(TimerKind.End, Retries.Next(setup.Committee.Size - 1));
         if (isSigned)
             OnShare(share);
     }

@@ -45,6 +45,9 @@ internal sealed class Pacemaker(Committee committee, ILeaderElection leaders, Pa
     /// <summary>Whether this replica has complained about the current view.</summary>
     public bool Complaining => _collectors > 0;
 
+    /// <summary>Times the copies of the complaint about the current view.</summary>
+    public Retries Complaints { get; } = new(settings);
+
     /// <summary>Views ended by TC since the start.</summary>
     public long Timeouts { get; private set; }
 
@@ -67,6 +70,7 @@ internal sealed class Pacemaker(Committee committee, ILeaderElection leaders, Pa
             return false;
         View = view;
         _collectors = 0;
+        Complaints.Restart();
         return true;
     }
 

@@ -40,7 +40,7 @@ internal sealed class ViewChange(
         }
 
         // Each retry has one more recipient, so the pause grows with them.
-        outbox.StartTimer(TimerKind.Complaint, Backoff.ForPeers(collectors.Count, setup.Options.Pacemaker.ComplaintRetry).Max);
+        outbox.StartTimer(TimerKind.Complaint, pacemaker.Complaints.Next(collectors.Count));
         votes.Resend(earlier, setup.Self);
         outbox.Echo(complaint);
     }

@@ -28,7 +28,8 @@ internal sealed class Recovery(
     // Recovery responses collected to replace a lost lock.
     private LostLock? _lostLock;
 
-    private TimeSpan _retryPause;
+    /// <summary>Times the requests.</summary>
+    public Retries Retries { get; } = new(settings);
 
     /// <summary>Peers' latest signatures, for their recovery.</summary>
     public HeldSignatureTable Held { get; } = new();
@@ -97,7 +98,8 @@ internal sealed class Recovery(
     public void Complete()
     {
         var round = _running!;
-        (_running, _completed, _retryPause) = (null, round, TimeSpan.Zero);
+        (_running, _completed) = (null, round);
+        Retries.Restart();
         outbox.Add(new Effect.StopTimer(TimerKind.Inquiry));
         outbox.Add(new Effect.StopTimer(TimerKind.Recovery));
         if (round.HighestLostView > View.Genesis)
@@ -161,6 +163,7 @@ internal sealed class Recovery(
         }
 
         _running = new RecoveryRound(committee, nonce, isBlank);
+        Retries.Restart();
         // After a clean shutdown no lost signatures are expected, so wait briefly.
         outbox.StartTimer(TimerKind.Recovery, _wasCleanStop ? settings.ComplaintRetry : settings.RecoveryTimeout);
         RequestMissing();
@@ -188,11 +191,7 @@ internal sealed class Recovery(
         StartRetryTimer();
     }
 
-    private void StartRetryTimer()
-    {
-        _retryPause = Backoff.ForPeers(committee.Size - 1, settings.ComplaintRetry).After(_retryPause);
-        outbox.StartTimer(TimerKind.Inquiry, _retryPause);
-    }
+    private void StartRetryTimer() => outbox.StartTimer(TimerKind.Inquiry, Retries.Next(committee.Size - 1));
 
     private void Request(ReplicaId peer, RecoveryRound round) =>
         outbox.Add(new Effect.Send(peer, new Inquiry(self, round.Nonce) { InEpoch = committee.Epoch }));

@@ -24,13 +24,17 @@ internal sealed class RecoverySteps(
         if (safety.HighTc is { } tc && tc.View.Next > view)
             view = tc.View.Next;
         viewChange.Enter(view, EntryReason.Start);
-        if (!setup.IsValidator)
-        {
-            foreach (var validator in setup.Committee.Validators)
-                RequestCertificates(validator);
-        }
-        else
+        if (setup.IsValidator)
             recovery.Start();
+        else
+            AnnounceReturn();
+    }
+
+    /// <summary>Asks all validators for what this replica has missed. They also end the backoff of their <see cref="Retries"/>.</summary>
+    public void AnnounceReturn()
+    {
+        foreach (var validator in setup.Peers)
+            RequestCertificates(validator);
     }
 
     /// <summary>
@@ -93,7 +97,11 @@ internal sealed class RecoverySteps(
 
     private void CompleteRecovery()
     {
+        // Peers that have been waiting for this replica just as long would not ask again for seconds.
+        var hasWaitedLong = recovery.Retries.AreBackingOff;
         recovery.Complete();
+        if (hasWaitedLong)
+            AnnounceReturn();
         VoteForLastSeen();
         viewChange.SendStatus();
     }

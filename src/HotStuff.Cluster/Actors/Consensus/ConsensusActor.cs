@@ -190,6 +190,7 @@ internal sealed class ConsensusActor : UntypedActor
                 foreach (var (held, sender) in _operated.Resume())
                     OnLocalEvent(held, sender);
                 ReportDisconnectedPeers(except: PeersSnapshot.Empty);
+                Step(new ReplicaEvent.Resumed());
                 DrainFollowUps();
                 break;
             case OperatorRequest.TimeOutView when !_operated.Paused:
@@ -260,7 +261,7 @@ internal sealed class ConsensusActor : UntypedActor
         ReportDisconnectedPeers(except: before);
         foreach (var peer in changed.ToCatchUp(before))
         {
-            var authenticated = new ReplicaEvent.PeerAuthenticated(peer);
+            var authenticated = new ReplicaEvent.PeerAuthenticated(peer) { IsReminder = !changed.IsNew(peer, before) };
             if (!_operated.Withholds(authenticated, ActorRefs.NoSender))
                 Process(authenticated);
         }

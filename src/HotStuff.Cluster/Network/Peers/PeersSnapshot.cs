@@ -101,9 +101,10 @@ internal sealed record PeersChanged(PeersSnapshot Peers)
     /// <summary>Authenticated peers that may lack certificates.</summary>
     internal IEnumerable<ReplicaId> ToCatchUp(PeersSnapshot before) => Peers.Links
         .Where(link => link.IsUp)
-        .Where(link => link.Address.Replica == NextResend || IsNew(link, before))
+        .Where(link => link.Address.Replica == NextResend || IsNew(link.Address.Replica, before))
         .Select(link => link.Address.Replica);
 
-    private static bool IsNew(PeerLink link, PeersSnapshot before) =>
-        before.Find(link.Address.Replica) is not { IsUp: true } old || old.Expected != link.Expected;
+    /// <summary>Whether a link is up that was down, or led to another process.</summary>
+    internal bool IsNew(ReplicaId peer, PeersSnapshot before) =>
+        Peers.Find(peer) is { IsUp: true } link && (before.Find(peer) is not { IsUp: true } old || old.Expected != link.Expected);
 }

@@ -19,11 +19,14 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
     /// <summary>The first interval for resending this replica's share until a certificate forms.</summary>
     public static readonly TimeSpan Repetition = TimeSpan.FromSeconds(2);
 
+    private static readonly Backoff Pauses = new(Repetition, TimeSpan.FromSeconds(16));
+
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private SnapshotSetup _setup;
     private CheckpointShares _shares;
     private PeersSnapshot _peers = PeersSnapshot.Empty;
     private CheckpointShare? _own;
+    private TimeSpan _pause;
     private CheckpointCertificate? _last;
     private readonly Dictionary<Height, int> _differing = [];
     private readonly SnapshotPieces _pieces;
@@ -57,7 +60,7 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         _setup.Peers.Tell(new PeersActor.Subscribe(Self));
-        Timers.StartSingleTimer(nameof(ResendShare), new ResendShare(Repetition), Repetition);
+        ResendAfter(Repetition);
     }
 
     protected override void PostStop() => _pieces.Close();
@@ -83,11 +86,14 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
             case ExecutorReady ready:
                 _executor = ready.Executor;
                 break;
-            case ResendShare resend:
-                BroadcastShare(resend.Pause);
+            case ResendShare:
+                BroadcastShare(waited: _pause);
                 break;
             case PeersChanged changed:
+                var hasNewLink = changed.Peers.Links.Any(link => changed.IsNew(link.Address.Replica, _peers));
                 _peers = changed.Peers;
+                if (hasNewLink && _pause > Repetition)
+                    ResendAfter(Repetition);
                 break;
             default:
                 Unhandled(message);
@@ -135,13 +141,18 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
     {
         if (_own is null)
             return;
-        var pause = Backoff.ForPeers(_setup.Committee.Size - 1, Repetition).After(waited);
-        Timers.StartSingleTimer(nameof(ResendShare), new ResendShare(pause), pause);
+        ResendAfter(Pauses.After(waited));
         // A removed node gets no digests, with which it could test guesses of the later state.
         var known = _setup.Membership.Now;
         foreach (var link in _peers.Links.Concat(_peers.ConnectedObservers).Where(link => !known.HasRemoved(link.Address.Replica)))
-            link.Target.Tell(WireEncoder.Encode(_own, link.Own), ActorRefs.NoSender);
+        {
+            // What has waited for the whole pause may be the last copy.
+            if (waited == TimeSpan.Zero || !((link.Target as PeerRef)?.Backlog.Age >= waited))
+                link.Target.Tell(WireEncoder.Encode(_own, link.Own), ActorRefs.NoSender);
+        }
     }
+
+    private void ResendAfter(TimeSpan pause) => Timers.StartSingleTimer(nameof(ResendShare), new ResendShare(), _pause = pause);
 
     private void OnShare(CheckpointShare share)
     {
@@ -292,5 +303,5 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
         public int Bytes => 0;
     }
 
-    private sealed record ResendShare(TimeSpan Pause);
+    private sealed record ResendShare;
 }

@@ -95,6 +95,19 @@ public sealed class SnapshotActorTests : ActorTests
     }
 
     [Fact]
+    public void The_pause_between_two_copies_of_a_share_doubles_up_to_16_s()
+    {
+        Take(10);
+        foreach (var seconds in (int[])[2, 4, 8, 16, 16])
+        {
+            Sent<InboundCheckpointShare>(_peers[1]);
+            Clock.Advance(TimeSpan.FromSeconds(seconds - 1));
+            _peers[1].ExpectNoMsg(TimeSpan.Zero);
+            Clock.Advance(TimeSpan.FromSeconds(1));
+        }
+    }
+
+    [Fact]
     public void A_peer_that_still_collects_shares_is_sent_the_certificate_and_accepts_it()
     {
         Take(10);

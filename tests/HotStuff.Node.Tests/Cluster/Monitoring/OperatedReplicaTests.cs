@@ -31,6 +31,7 @@ public sealed class OperatedReplicaTests : ActorTests
         replica.Operate(new OperatorRequest.TimeOutView());
         replica.ExpectNothing();
         replica.Operate(new OperatorRequest.Resume());
+        Assert.All((int[])[1, 2, 3], peer => Assert.Equal(UInt128.Zero, replica.Expect<Inquiry>(peer).Number));
         replica.ExpectNothing();
 
         replica.Operate(new OperatorRequest.TimeOutView());

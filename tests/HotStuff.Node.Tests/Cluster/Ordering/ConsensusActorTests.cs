@@ -295,7 +295,7 @@ public sealed class ConsensusActorTests : ActorTests
         actor.Tell(Changed(leader, other with { IsDisconnected = true }));
         Assert.Empty(Frames());
         actor.Tell(new OperatorRequest.Resume());
-        Assert.Equal([passed], Frames());
+        Assert.Equal(passed, Frames()[0]);
 
         void ConnectAndForward(CommandBatch batch)
         {
