@@ -66,6 +66,11 @@ public sealed class EveryOutputTests : Akka.TestKit.Xunit2.TestKit
         [Ready, NotReady, ClockDiffers, NewValidator, ClientDenied, ClientCutOff],
         Enum.GetValues<ReplicaCondition>().Except(Own.Keys).Except(OfPeer.Keys));
 
+    [Fact]
+    public void The_manual_lists_every_code_of_a_replica() => Assert.All(
+        Enum.GetValues<ReplicaCondition>().Where(code => code is > NotReady and < ClientDenied),
+        code => Assert.Contains($"`{Names.Of(code)}`", Checkout.Read("docs/reference/http-api.md"), StringComparison.Ordinal));
+
     [Theory]
     [MemberData(nameof(OwnCodes))]
     public async Task All_outputs_show_a_finding_of_the_node_in_the_same_words(string name)

@@ -10,12 +10,12 @@ public sealed partial class AlertTests
     [Fact]
     public void Documentation_and_file_have_the_same_alerts()
     {
-        var served = Rule().Matches(Rules).Select(alert => Describe(alert, "docs")).ToArray();
-        var documented = Row().Matches(Checkout.Read("docs/reference/metrics.md")).Select(alert => Describe(alert, "docs/reference")).ToArray();
+        var served = Rule().Matches(Rules).Select(alert => Describe(alert, "docs")).Order(StringComparer.Ordinal).ToArray();
+        var documented = Row().Matches(Checkout.Read("docs/reference/metrics.md")).Select(alert => Describe(alert, "docs/reference"));
 
         Assert.NotEmpty(served);
         Assert.Equal(Rules.Split("- alert:").Length - 1, served.Length);
-        Assert.Equal(served, documented);
+        Assert.Equal(served, documented.Order(StringComparer.Ordinal));
 
         static string Describe(Match alert, string folder) => $"{alert.Groups["name"]} {alert.Groups["time"]} {alert.Groups["severity"]} "
             + Path.GetFullPath(Path.Combine(folder, alert.Groups["link"].Value));
@@ -56,7 +56,7 @@ public sealed partial class AlertTests
     private static partial Regex Rule();
 
     [GeneratedRegex(
-        @"^\| `(?<name>HotStuff\w+)` \| [^|]+ \| (?<time>\w*) ?\| (?<severity>\w+) \| .*?\]\((?<link>[^)]+)\)",
+        @"(?<=^\| (?<severity>critical|warning) \|.*\n(\|.*\n)+)\| \[`(?<name>HotStuff\w+)`\]\((?<link>[^)]+)\) \| [^|]+ \| (?<time>\w*) ?\|",
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,
         matchTimeoutMilliseconds: 1000)]
     private static partial Regex Row();

@@ -225,7 +225,11 @@ public sealed partial class MetricsTests
 
     private static SortedDictionary<string, string> Types(string metrics) => Pairs(Type(), metrics);
 
-    internal static SortedDictionary<string, string> Documented(string text) => Pairs(Row(), text);
+    internal static SortedDictionary<string, string> Documented(string text) => new(
+        Row().Matches(text)
+            .SelectMany(row => row.Groups["name"].Captures.Select(name => (name.Value, row.Groups["type"].Value.ToLowerInvariant())))
+            .ToDictionary(StringComparer.Ordinal),
+        StringComparer.Ordinal);
 
     private static SortedDictionary<string, string> Pairs(Regex pattern, string text)
     {
@@ -241,6 +245,6 @@ public sealed partial class MetricsTests
     [GeneratedRegex("(hotstuff|dotnet)_[a-z_]+", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     internal static partial Regex Asked();
 
-    [GeneratedRegex(@"^\| `(?<name>[a-z0-9_]+)` \| (?<type>[a-z]+) \|", RegexOptions.Multiline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"^\* (?<type>Gauge|Counter|Histogram)s:( `(?<name>[a-z0-9_]+)`,?)+", RegexOptions.Multiline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Row();
 }

@@ -52,7 +52,8 @@ public sealed partial class MetricsTests(SingleNode node)
     [Fact]
     public void Every_documented_metric_keeps_its_name_and_type() => ReleasedList.Holds(
         "documented-metrics.txt",
-        Row().Matches(Checkout.Read("docs/reference/metrics.md")).Select(row => $"{row.Groups["name"].Value} {row.Groups["type"].Value}"));
+        Row().Matches(Checkout.Read("docs/reference/metrics.md")).SelectMany(
+            row => row.Groups["name"].Captures.Select(name => $"{name.Value} {row.Groups["type"].Value.ToLowerInvariant()}")));
 
     private static void Fail() => throw new InvalidOperationException("counted by the runtime");
 
@@ -60,7 +61,7 @@ public sealed partial class MetricsTests(SingleNode node)
     private static string KindOf(Instrument instrument) =>
         instrument.GetType().Name.Split('`')[0].Replace("Observable", "", StringComparison.Ordinal);
 
-    [GeneratedRegex(@"^\| `(?<name>[a-z0-9_]+)` \| (?<type>[a-z]+) \|", Options, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"^\* (?<type>Gauge|Counter|Histogram)s:( `(?<name>[a-z0-9_]+)`,?)+", Options, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Row();
 
     [GeneratedRegex("^# TYPE (?<name>(hotstuff|dotnet)[^ ]*) (?<type>[a-z]+)", Options, matchTimeoutMilliseconds: 1000)]
