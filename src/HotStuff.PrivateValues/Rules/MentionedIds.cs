@@ -59,7 +59,7 @@ internal static class MentionedIds
             : (byte)(((BitsOf(base64[at]) << 6) | BitsOf(base64[at + 1])) >> (int)(4 - (bit % 6)));
     }
 
-    // The last two characters differ between the alphabets, and no id needs them.
+    // The other two digits have several spellings. An id can only end in one, and then has its first two bits, which are set in both.
     private static int BitsOf(byte character) =>
-        Math.Max(0, "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"u8.IndexOf(character));
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"u8.IndexOf(character) is >= 0 and var bits ? bits : 0b111111;
 }
