@@ -1,5 +1,4 @@
 using HotStuff.Client.Tests.Support;
-using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.Client.Tests;
