@@ -22,8 +22,8 @@ internal sealed class ShelfCheck(Holder holder, Holding holding)
         string? problem = null;
         try
         {
-            if (Shelf.Backup is { } backup)
-                await CleanCopyAsync(backup, backup.Names.Where(name => Shelf.EntriesOf(name).Count == 0), cancellation);
+            if (Shelf.OpenBackup() is { } backup)
+                await CleanBackupAsync(backup, cancellation);
             await Shelf.EqualizeAsync(cancellation);
         }
         catch (Exception failure) when (FileErrors.Is(failure))
@@ -52,24 +52,30 @@ internal sealed class ShelfCheck(Holder holder, Holding holding)
         return problem;
     }
 
-    /// <summary>Moves the values and the record of erasures from a folder that this host no longer uses.</summary>
-    public async Task TakeOverAsync(Shelf former, CancellationToken cancellation)
+    /// <summary>Repeats and records the erasures of the folder that this host's has replaced.</summary>
+    public async Task InheritErasuresAsync(Shelf former, CancellationToken cancellation)
     {
         foreach (var ids in former.ErasedIds().Chunk(ValueRules.MaxIds))
         {
             await holding.RepeatErasuresAsync(ids, cancellation);
             await Shelf.EraseAsync(ids);
         }
+    }
 
-        await CleanCopyAsync(former, former.Names, cancellation);
-        foreach (var name in former.Names)
+    /// <summary>Copies the values that the chain has, and this host lacks, from another folder.</summary>
+    public async Task CopyAsync(Shelf other, CancellationToken cancellation)
+    {
+        var stored = other.Names.SelectMany(other.EntriesOf).Select(entry => entry.Id);
+        foreach (var ids in stored.Chunk(ValueRules.MaxIds).Select(some => Shelf.Lacking(some)).Where(lacking => lacking.Count > 0))
         {
-            cancellation.ThrowIfCancellationRequested();
-            using var file = former.Open(name);
-            await Shelf.AddLackingAsync(file);
+            var (rows, _) = await holding.ReadAsync(ids, cancellation);
+            foreach (var together in rows.Values.Where(row => row.IsFor(holding.Self)).GroupBy(row => Shelf.NameOf(row.Id, row.Length)))
+            {
+                using var file = other.Open(together.Key);
+                await Shelf.AddAsync(file, together);
+            }
         }
 
-        await former.ClearAsync();
         // An erasure may have been confirmed meanwhile.
         holding.CheckWithin(TimeSpan.Zero);
     }
@@ -107,10 +113,11 @@ internal sealed class ShelfCheck(Holder holder, Holding holding)
     }
 
     /// <summary>Deletes erased values from files that this host lacks, before it takes those. No share in flight has such a file.</summary>
-    private async Task CleanCopyAsync(Shelf copy, IEnumerable<string> names, CancellationToken cancellation)
+    private async Task CleanBackupAsync(Shelf backup, CancellationToken cancellation)
     {
-        foreach (var entries in names.SelectMany(copy.EntriesOf).Chunk(ValueRules.MaxIds))
-            await RemoveStaleAsync(copy, [.. entries.Select(entry => (entry, MayBeRegistered: false))], cancellation);
+        var lacking = backup.Names.Where(name => Shelf.EntriesOf(name).Count == 0);
+        foreach (var entries in lacking.SelectMany(backup.EntriesOf).Chunk(ValueRules.MaxIds))
+            await RemoveStaleAsync(backup, [.. entries.Select(entry => (entry, MayBeRegistered: false))], cancellation);
     }
 
     private async Task RemoveStaleAsync(Shelf shelf, List<(FileEntry Entry, bool MayBeRegistered)> entries, CancellationToken cancellation)

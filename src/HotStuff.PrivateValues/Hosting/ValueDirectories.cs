@@ -1,11 +1,8 @@
-using System.Globalization;
-using System.Text;
-
 namespace HotStuff.PrivateValues;
 
 /// <summary>
-/// The directories of a host's values. A host notes which it uses, so that it can empty them after its settings or its data directory have
-/// changed. Otherwise they would keep values that it needs, and values that it must erase.
+/// The directories of a host's values. A host empties those that it has used before its settings or its data directory changed.
+/// Otherwise they would keep values that it needs, and values that it must erase.
 /// </summary>
 /// <param name="ContentRoot">Paths within it are noted relative to it, so a copy of the whole folder never refers to the original.</param>
 /// <param name="Data">The replica's data directory.</param>
@@ -16,10 +13,9 @@ internal sealed record ValueDirectories(string ContentRoot, string Data, string 
 {
     public const string Suffix = "-private";
 
-    private const string Note = "private-directories";
-    private const int MaxNoted = 32;
-
     public bool HasValues => HasValuesIn(Path.Combine(Root, Chain));
+
+    public IEnumerable<string> InUse => Backup is null ? [Root] : [Root, Backup];
 
     public static bool IsWithin(string path, string directory) =>
         path == directory || path.StartsWith(directory + Path.DirectorySeparatorChar, StringComparison.Ordinal);
@@ -32,31 +28,36 @@ internal sealed record ValueDirectories(string ContentRoot, string Data, string 
         {
             var own = new DiskFiles(Path.Combine(Root, Chain));
             own.Prepare();
-            return (Backup is null ? own : new MirroredFiles(own, new DiskFiles(Path.Combine(Backup, Chain)), Backup), held);
+            return Backup is null
+                ? (own, held)
+                : (new MirroredFiles(own, new DiskFiles(Path.Combine(Backup, Chain)), Backup) { FindRival = RivalFor }, held);
         }
         catch
         {
             held.Dispose();
             throw;
         }
+
+        string? RivalFor(string folder) => new DirectoryClaims(this, folder).RivalForBackup;
     }
 
     /// <summary>Moves the member's values out of former directories. Returns a problem if values stay that no erasure reaches.</summary>
     public async Task<string?> TidyAsync(Holder holder, CancellationToken cancellation)
     {
-        var (self, replica) = (await holder.SelfAsync(cancellation), holder.Hosts.OwnReplica);
-        // Members on one machine see each other's notes, and a data directory can come from another replica.
-        var former = ReadNotes().Where(line => line.Chain == Chain && line.Member == self && line.Path != Root && line.Path != Backup)
-            .Where(line => line.Replica == replica || holder.Hosts.NodeOf(line.Replica) is { HasLeft: true })
-            .Select(line => line.Path).Distinct().Take(MaxNoted).ToList();
-        var problems = new List<string>();
-        WriteNotes();
-        foreach (var directory in former.FindAll(path => Directory.Exists(Path.Combine(path, Chain))))
+        var self = await holder.SelfAsync(cancellation);
+        var (list, claims) = (new DirectoryList(this, self, holder.Hosts), new DirectoryClaims(this, self));
+        var (predecessors, others) = list.FindFormer(claims);
+        var (isNew, problems) = (claims.HostOf(Root) is null, new List<string>());
+        list.Write(predecessors);
+        foreach (var directory in predecessors.Concat(others).Where(path => Directory.Exists(Path.Combine(path, Chain))).ToList())
         {
             try
             {
-                await EmptyAsync(directory, holder, self, cancellation);
-                former.Remove(directory);
+                // Any other record of erasures may be that of a rehearsal.
+                if (await TakeOverAsync(directory, takesErasures: isNew && predecessors.Contains(directory)) is { } problem)
+                    problems.Add(problem);
+                else
+                    predecessors.Remove(directory);
             }
             catch (Exception failure) when (FileErrors.Is(failure))
             {
@@ -64,7 +65,9 @@ internal sealed record ValueDirectories(string ContentRoot, string Data, string 
             }
         }
 
-        WriteNotes();
+        // A directory that is missing stays listed, because its volume may return.
+        list.Write(predecessors);
+        claims.Claim(hasReplica: holder.Hosts.OwnReplica is not null);
         // Only the operator can tell a chain that was given up from a wrong genesis file or grant.
         var foreign = Directory.EnumerateDirectories(Root).Where(path => Path.GetFileName(path) is { Length: 16 } name && name != Chain)
             .Concat(Directory.EnumerateDirectories(Path.Combine(Root, Chain)).Where(path => !IsOf(self, path)));
@@ -72,34 +75,41 @@ internal sealed record ValueDirectories(string ContentRoot, string Data, string 
             $"{path} has values of another chain or member, which no erasure reaches: move it away, or delete it"));
         return problems.FirstOrDefault();
 
-        // A directory that is missing stays noted, because its volume may return.
-        void WriteNotes()
+        async Task<string?> TakeOverAsync(string directory, bool takesErasures)
         {
-            var paths = new[] { Root, Backup }.OfType<string>().Concat(former)
-                .Select(path => IsWithin(path, ContentRoot) ? Path.GetRelativePath(ContentRoot, path) : path);
-            var text = string.Concat(paths.Select(path => FormattableString.Invariant($"{Chain}\t{self}\t{replica}\t{path}\n")));
-            foreach (var directory in replica is null ? [Root] : new[] { Root, Data })
-                WriteNote(directory, text);
+            var isAbandoned = claims.IsAbandoned(directory);
+            if (isAbandoned && IsInUse(directory))
+                return null;
+            await using var held = isAbandoned ? Lock(directory) : null;
+            var files = new DiskFiles(Path.Combine(directory, Chain));
+            var hasValues = false;
+            foreach (var sender in Holder.SendersIn(files, self).ToList())
+            {
+                var check = new ShelfCheck(holder, await holder.HoldingOfAsync(sender, cancellation));
+                var shelf = new Shelf(files, Holder.FolderOf(self, sender));
+                if (takesErasures)
+                    await check.InheritErasuresAsync(shelf, cancellation);
+                await check.CopyAsync(shelf, cancellation);
+                if (isAbandoned)
+                    await shelf.ClearAsync();
+                hasValues |= shelf.Names.Any();
+            }
+
+            if (isAbandoned)
+            {
+                files.Prepare();
+                claims.Release(directory);
+            }
+
+            return hasValues
+                ? $"{directory} has values that this host cannot erase, because it belongs to "
+                    + $"{claims.HostOf(directory) ?? "another host"}: if that is out of use, delete both"
+                : null;
         }
     }
 
     private static FileStream Lock(string directory) =>
         PrivateFiles.Open(Path.Combine(directory, "lock"), FileMode.OpenOrCreate, FileShare.None);
-
-    /// <summary>It takes no exclusive lock, because the directory may be copied at any time.</summary>
-    private static void WriteNote(string directory, string text)
-    {
-        var path = Path.Combine(directory, Note);
-        if (File.Exists(path) && File.ReadAllText(path) == text)
-            return;
-        using (var draft = PrivateFiles.Open($"{path}.new", FileMode.Create, FileShare.Read, bufferSize: 0))
-        {
-            draft.Write(Encoding.UTF8.GetBytes(text));
-            DurableFile.Flush(draft.SafeFileHandle);
-        }
-
-        File.Move($"{path}.new", path, overwrite: true);
-    }
 
     private static bool IsOf(string self, string folder) =>
         Path.GetFileName(folder).StartsWith(Holder.FolderOf(self, ""), StringComparison.Ordinal);
@@ -107,43 +117,11 @@ internal sealed record ValueDirectories(string ContentRoot, string Data, string 
     private static bool HasValuesIn(string directory) =>
         Directory.Exists(directory) && Directory.EnumerateFiles(directory, "*", SearchOption.AllDirectories).Any(Shelf.IsValueFile);
 
-    private async Task EmptyAsync(string directory, Holder holder, string self, CancellationToken cancellation)
+    /// <summary>A link or a second mount can lead to a directory in use.</summary>
+    private bool IsInUse(string directory)
     {
-        // A link or a second mount can lead to a directory in use.
         var probe = $"probe-{Guid.NewGuid():N}";
-        await using (File.Create(Path.Combine(directory, probe), bufferSize: 1, FileOptions.DeleteOnClose))
-        {
-            if (new[] { Root, Backup }.OfType<string>().Any(used => File.Exists(Path.Combine(used, probe))))
-                return;
-        }
-
-        await using var held = Lock(directory);
-        var files = new DiskFiles(Path.Combine(directory, Chain));
-        files.Prepare();
-        foreach (var sender in Holder.SendersIn(files, self).ToList())
-        {
-            var check = new ShelfCheck(holder, await holder.HoldingOfAsync(sender, cancellation));
-            await check.TakeOverAsync(new Shelf(files, Holder.FolderOf(self, sender)), cancellation);
-        }
-    }
-
-    /// <summary>A new data directory has no note, so this also reads those of the default directories nearby.</summary>
-    private IEnumerable<(string Chain, string Member, int? Replica, string Path)> ReadNotes()
-    {
-        var nearby = new[] { ContentRoot, Path.GetDirectoryName(Data) }.Where(Directory.Exists).Distinct()
-            .SelectMany(parent => Directory.EnumerateDirectories(parent!, $"*{Suffix}", new EnumerationOptions()));
-        foreach (var directory in nearby.Prepend(Data).Prepend(Root).Distinct())
-        {
-            foreach (var line in LinesOf(Path.Combine(directory, Note)))
-            {
-                if (line.Split('\t', '\0') is not [var chain, var member, var replica, { Length: > 0 } path])
-                    continue;
-                var index = int.TryParse(replica, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : (int?)null;
-                yield return (chain, member, index, Path.GetFullPath(path, ContentRoot));
-            }
-        }
-
-        static string[] LinesOf(string file) =>
-            new FileInfo(file) is { Exists: true, Length: < MaxNoted * 8 * 1024 } ? File.ReadAllLines(file) : [];
+        using var file = File.Create(Path.Combine(directory, probe), bufferSize: 1, FileOptions.DeleteOnClose);
+        return InUse.Any(used => File.Exists(Path.Combine(used, probe)));
     }
 }

@@ -18,7 +18,14 @@ internal sealed class MirroredFiles(DiskFiles own, DiskFiles backup, string volu
     /// <summary>Called with the folder whose copy has missed a change.</summary>
     public Action<string>? Missed { get; set; }
 
-    public IValueFiles Backup => backup;
+    /// <summary>Returns the directory of another host that has a folder's copy, which this host must then leave alone.</summary>
+    public Func<string, string?>? FindRival { get; init; }
+
+    public IValueFiles OpenBackup(string folder)
+    {
+        Prepare(folder);
+        return backup;
+    }
 
     public IEnumerable<string> Folders() => own.Folders();
 
@@ -54,7 +61,7 @@ internal sealed class MirroredFiles(DiskFiles own, DiskFiles backup, string volu
     /// <summary>The files that only one side has, or that differ.</summary>
     public IEnumerable<string> Unequal(string folder)
     {
-        Prepare();
+        Prepare(folder);
         return backup.List(folder).Where(name => !File.Exists(own.PathOf(folder, name)))
             .Concat(own.List(folder).Where(name => Differs(folder, name)));
     }
@@ -94,14 +101,17 @@ internal sealed class MirroredFiles(DiskFiles own, DiskFiles backup, string volu
             && (!copy.Exists || copy.Length != file.Length || (copy.LastWriteTimeUtc - file.LastWriteTimeUtc).Duration() > SameTime);
     }
 
-    private void Prepare()
+    private void Prepare(string folder)
     {
         if (!Directory.Exists(volume))
             throw new DirectoryNotFoundException($"the backup directory {volume} is missing: create it, or mount its volume");
         lock (_preparing)
         {
-            if (!_isPrepared)
-                backup.Prepare();
+            if (_isPrepared)
+                return;
+            if (FindRival?.Invoke(folder) is { } rival)
+                throw new IOException($"{volume} is the backup of {rival}: choose another, or delete that directory if it is out of use");
+            backup.Prepare();
             _isPrepared = true;
         }
     }
@@ -110,7 +120,7 @@ internal sealed class MirroredFiles(DiskFiles own, DiskFiles backup, string volu
     {
         try
         {
-            Prepare();
+            Prepare(folder);
             change();
         }
         catch (Exception problem) when (FileErrors.Is(problem))

@@ -24,15 +24,15 @@ internal sealed class Shelf(IValueFiles files, string folder)
     /// <summary>The names of the files with values.</summary>
     public IEnumerable<string> Names => files.List(folder).Where(IsValueFile);
 
-    /// <summary>The folder's copy; null without a backup.</summary>
-    public Shelf? Backup { get; } = files is MirroredFiles mirrored ? new Shelf(mirrored.Backup, folder) : null;
-
     public static bool IsValueFile(string name) =>
         name.EndsWith(PackSuffix, StringComparison.Ordinal) || name.EndsWith(ValueSuffix, StringComparison.Ordinal);
 
     public static string NameOf(Guid id, int length) => length <= ValueRow.SmallBytes ? PackName(id) : OwnName(id);
 
     public ValueFile Open(string name) => new(files.Open(folder, name));
+
+    /// <summary>The folder's copy; null without a backup.</summary>
+    public Shelf? OpenBackup() => files is MirroredFiles mirrored ? new Shelf(mirrored.OpenBackup(folder), folder) : null;
 
     public DateTimeOffset WrittenAt(string name) => files.WrittenAt(folder, name);
 
@@ -72,13 +72,12 @@ internal sealed class Shelf(IValueFiles files, string folder)
         _nextErasure = Math.Min(_nextErasure, small.Min(value => value.Entry.EraseAt));
     });
 
-    /// <summary>Copies the values of another folder's file that this folder lacks.</summary>
-    public async Task AddLackingAsync(ValueFile file)
+    /// <summary>Copies those of the values that another folder's file has.</summary>
+    public async Task AddAsync(ValueFile file, IEnumerable<ValueRow> rows)
     {
-        var ids = Lacking(file.Entries.Select(entry => entry.Id)).ToHashSet();
-        var lacking = file.Entries.Where(entry => ids.Contains(entry.Id)).ToLookup(entry => entry.Length <= ValueRow.SmallBytes);
-        await AddAsync([.. lacking[true].Select(entry => (entry, file.ReadSalted(entry.Id)))]);
-        foreach (var entry in lacking[false])
+        var bySize = rows.Where(file.Has).Select(FileEntry.Of).ToLookup(entry => entry.Length <= ValueRow.SmallBytes);
+        await AddAsync([.. bySize[true].Select(entry => (entry, file.ReadSalted(entry.Id)))]);
+        foreach (var entry in bySize[false])
         {
             using var draft = CreateDraft();
             await file.SeekTo(entry.Id).CopyToAsync(draft.Stream, Commitment.ChunkBytes);

@@ -1,6 +1,6 @@
 namespace HotStuff.PrivateValues.Tests;
 
-/// <summary>What happens to the directories that a host has used before its settings changed.</summary>
+/// <summary>What happens to the directories that a host has used before its settings changed, and to those of its copies.</summary>
 public sealed class DirectoryTests : IAsyncLifetime
 {
     private const string Chain = "0123456789abcdef";
@@ -25,6 +25,8 @@ public sealed class DirectoryTests : IAsyncLifetime
             var erased = await host.ShareAsync(_erased, "alpha", length);
             await host.Holder.Chain.SendAsync(new ErasePrivateValues(host.Id, [erased.Id]), default);
         });
+        if (data != "data")
+            Directory.Move(_world.PathOf("data"), _world.PathOf(data));
 
         Assert.Null(await RunAsync("alpha", data, root, backup: null, async host => Assert.Equal(_kept, await host.OpenAsync(kept))));
 
@@ -45,6 +47,83 @@ public sealed class DirectoryTests : IAsyncLifetime
         _world.Restore(backup);
 
         await RunAsync("alpha", "restored", "restored-private", backup: null, async host => Assert.True((await host.Client.GetStatusAsync(value)).IsErased));
+    }
+
+    [Fact]
+    public async Task A_host_on_a_copy_of_a_data_directory_deletes_nothing_of_the_original()
+    {
+        byte[] earlier = [];
+        PrivateValue old = null!;
+        await RunAsync("alpha", "data", "data-private", "backup", async host =>
+        {
+            (old, earlier) = (await host.ShareAsync(_erased, "alpha"), _world.Backup());
+            await host.ShareAsync(_kept, "alpha");
+        });
+        File.Copy(_world.PathOf("data/private-directories"), Path.Combine(Create("copy"), "private-directories"));
+        _world.Restore(earlier);
+
+        var problem = await RunAsync("alpha", "copy", "copy-private", backup: null, async host => Assert.Equal(_erased, await host.OpenAsync(old)));
+
+        Assert.Equal(["backup", "data-private"], _world.PlacesOf(_kept).Order(StringComparer.Ordinal));
+        Assert.Contains($"belongs to {_world.PathOf("data")}", problem, StringComparison.Ordinal);
+        Directory.Delete(_world.PathOf("data"), recursive: true);
+        Assert.Null(await RunAsync("alpha", "copy", "copy-private", backup: null));
+        Assert.Equal(["copy-private"], _world.PlacesOf(_erased));
+    }
+
+    [Fact]
+    public async Task A_second_host_with_the_same_backup_leaves_it_alone_until_the_first_is_gone()
+    {
+        PrivateValue value = null!;
+        await RunAsync("alpha", "data", "data-private", "backup", async host => value = await host.ShareAsync(_erased, "alpha"));
+
+        await RunAsync("alpha", "copy", "copy-private", "backup", async host =>
+        {
+            await host.Client.EraseAsync(value);
+            await host.ShareAsync(_kept, "alpha");
+            Assert.Contains("is the backup of", await CleanAsync(host), StringComparison.Ordinal);
+        });
+
+        Assert.Contains("backup", _world.PlacesOf(_erased));
+        Assert.Equal(["copy-private"], _world.PlacesOf(_kept));
+        Directory.Delete(_world.PathOf("data"), recursive: true);
+        await RunAsync("alpha", "copy", "copy-private", "backup", async host => Assert.Null(await CleanAsync(host)));
+        Assert.Empty(_world.PlacesOf(_erased));
+        Assert.Contains("backup", _world.PlacesOf(_kept));
+
+        static async Task<string?> CleanAsync(ValueMember host) =>
+            await new ShelfCheck(host.Holder, await host.Holder.HoldingOfAsync(host.Id, default)).CleanAsync(default);
+    }
+
+    [Theory]
+    [InlineData("data", "data-private")]
+    [InlineData("data", "elsewhere")]
+    [InlineData("restored", "restored-private")]
+    public async Task The_erasures_of_a_rehearsal_do_not_reach_the_real_chain(string data, string root)
+    {
+        PrivateValue value = null!;
+        await RunAsync("alpha", "data", "data-private", backup: null, async host => value = await host.ShareAsync(_kept, "alpha"));
+        var real = _world.Backup();
+        await RunAsync("alpha", "copy", "copy-private", backup: null, host => host.Client.EraseAsync(value));
+        Directory.Delete(_world.PathOf("copy"), recursive: true);
+        _world.Restore(real);
+
+        await RunAsync("alpha", data, root, backup: null, async host => Assert.Equal(_kept, await host.OpenAsync(value)));
+    }
+
+    [PlatformFact(Needs.Unix)]
+    public async Task Another_members_data_directory_can_neither_erase_values_nor_overwrite_a_file()
+    {
+        var (value, self) = ((PrivateValue)null!, "");
+        await RunAsync("alpha", "data", "data-private", backup: null, async host => (value, self) = (await host.ShareAsync(_kept, "alpha"), host.Id));
+        await File.WriteAllBytesAsync(Path.Combine(Create($"data/planted/{Chain}/{Holder.FolderOf(self, self)}"), "erased-0"), Ids.BytesOf(value.Id));
+        await File.AppendAllTextAsync(_world.PathOf("data/private-directories"), $"{Chain}\t{self}\t0\tdata/planted\n");
+        await File.WriteAllTextAsync(_world.PathOf($"data/planted/{Chain}/{self[..16]}.host"), "gone\ngone");
+        await File.WriteAllTextAsync(_world.PathOf("key"), "key");
+        File.CreateSymbolicLink(_world.PathOf("data/private-directories.new"), _world.PathOf("key"));
+
+        await RunAsync("alpha", "data", "elsewhere", backup: null, async host => Assert.Equal(
+            ("key", false), (await File.ReadAllTextAsync(_world.PathOf("key")), (await host.Client.GetStatusAsync(value)).IsErased)));
     }
 
     [PlatformFact(Needs.Unix)]
@@ -81,7 +160,7 @@ public sealed class DirectoryTests : IAsyncLifetime
             await (work?.Invoke(host) ?? Task.CompletedTask);
             return problem;
         }
-
-        string Create(string name) => Directory.CreateDirectory(_world.PathOf(name)).FullName;
     }
+
+    private string Create(string name) => Directory.CreateDirectory(_world.PathOf(name)).FullName;
 }
