@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Reads definitions of experiments; docs/internals/benchmarking.md describes the format.</summary>
+/// <summary>Reads definitions of experiments; benchmarks/experiments/README.md describes the format.</summary>
 internal static class ExperimentFile
 {
     private const int MaxRepeats = 1000;
