@@ -26,13 +26,15 @@ export class Caption {
     this.since = -Infinity;
     this.spoken = -Infinity;
     this.weight = ROUTINE;
+    // After a key or a button, the last sentence may be wrong at once.
+    player.listen(() => (this.since = -Infinity));
   }
 
   /** @param {number} now real milliseconds */
   update(now) {
     const { player } = this;
     const { text, weight } = player.selected ? describe(player.selected) : this.#sentence();
-    if (text !== this.text.textContent && (weight > this.weight || player.selected || !player.plays || now - this.since > READABLE)) {
+    if (text !== this.text.textContent && (weight > this.weight || !player.plays || now - this.since > READABLE)) {
       setText(this.text, text);
       this.text.classList.toggle('trouble', weight >= TROUBLE && weight !== GAP);
       this.since = now;
