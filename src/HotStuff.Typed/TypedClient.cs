@@ -98,7 +98,7 @@ public sealed class TypedClient
     /// <summary>Performs a linearizable read: the query sees every command that completed before it.</summary>
     /// <remarks>
     /// It usually takes one round trip and no block. It is ordered like a command if it uses <c>Now</c>, if a timer is due, or if the
-    /// replicas do not agree. Under a history quota, it first waits for the hosts to run a due timer. An observer's host cannot read
+    /// replicas do not agree. Under a command quota, it first waits for the hosts to run a due timer. An observer's host cannot read
     /// linearizably, and gets the response of <see cref="QueryOwnReplicaAsync"/>.
     /// </remarks>
     public async Task<TAnswer> ReadAsync<TAnswer>(IQuery<TAnswer> query, CancellationToken cancellationToken = default)

@@ -200,7 +200,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         return UnsafeByteOperations.UnsafeWrap(query);
     }
 
-    /// <summary>Under a history quota, replicas hold a read for a due timer, and decline it after 1.5 s at most.</summary>
+    /// <summary>Under a command quota, replicas hold a read for a due timer, and decline it after 1.5 s at most.</summary>
     private TimeSpan GraceOf(EpochLinks replicas) => replicas.Configuration.Limits.HistoryQuota is null
         ? Shorter(options.ResendAfter, options.OverallTimeout) / 2
         : Shorter(options.ResendAfter, options.OverallTimeout / 4) * 2;

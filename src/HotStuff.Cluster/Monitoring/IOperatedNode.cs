@@ -117,7 +117,7 @@ internal sealed record NodeReport(NodeStatus Status, Holdings? Holdings)
     /// <summary>Null unless a storage quota is in force.</summary>
     internal StateMachine.StorageUsage? Storage { get; init; }
 
-    /// <summary>Null unless a history quota is in force.</summary>
+    /// <summary>Null unless a command quota is in force.</summary>
     internal StateMachine.StorageUsage? HistoryUsage { get; init; }
 
     internal IReadOnlyList<StateMachine.ResponseShare>? Responses { get; init; }

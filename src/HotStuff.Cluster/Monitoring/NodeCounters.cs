@@ -35,7 +35,7 @@ internal sealed class NodeCounters
 
     internal void DiscardedState() => Interlocked.Increment(ref _statesDiscarded);
 
-    /// <summary>The size of the batches in a leader's blocks for which no member's history quota has paid.</summary>
+    /// <summary>The size of the batches in a leader's blocks for which no member's command quota has paid.</summary>
     internal long UnpaidBytesOf(ReplicaId leader) => _unpaidBytes.GetValueOrDefault(leader);
 
     internal void Unpaid(ReplicaId leader, long bytes) =>

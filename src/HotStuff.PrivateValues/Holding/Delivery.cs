@@ -8,7 +8,7 @@ internal sealed class Delivery(Holder holder, Holding holding, Work queue)
     // A replica on disk must skip the deleted entries at the start of the queue, so a busy reader returns there only this often.
     private static readonly TimeSpan RewindInterval = TimeSpan.FromSeconds(5);
 
-    // Each page may cost ordered reads, so a sender that withholds a long queue could otherwise use up this member's history quota.
+    // Each page may cost ordered reads, so a sender that withholds a long queue could otherwise use up this member's command quota.
     private static readonly TimeSpan AfterNoProgress = TimeSpan.FromSeconds(1);
 
     private readonly int _perTransfer = queue == Work.FetchSmall ? ValueRules.MaxIds : 16;

@@ -32,7 +32,7 @@ internal sealed class ValueChain(IHotStuffClient client)
 
     /// <summary>
     /// Reads for another member's request. If the read cannot be linearizable without a block, f+1 replicas suffice, because ordered reads
-    /// would let that member use up this one's history quota.
+    /// would let that member use up this one's command quota.
     /// </summary>
     public async Task<(Dictionary<Guid, ValueRow> Rows, ImmutableArray<Peer> Members)> QueryAsync(
         string sender, ImmutableArray<Guid> ids, CancellationToken cancellation)

@@ -81,7 +81,7 @@ internal sealed class ClientTable
     /// <summary>Null on chains without access control.</summary>
     internal ClientAccess? Access { get; }
 
-    /// <summary>Null without a history quota.</summary>
+    /// <summary>Null without a command quota.</summary>
     internal HistoryLedger? HistoryLedger { get; set; }
 
     /// <summary>Is told the result of each command that runs.</summary>

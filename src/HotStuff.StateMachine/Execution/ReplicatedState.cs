@@ -189,7 +189,7 @@ internal sealed partial class ReplicatedState
         return batch.Count == 1 && commands.MoveNext() && Stored?.IsTick(commands.Current.Span) == true;
     }
 
-    /// <summary>The owner whose history quota has paid for a batch of the last block; null if none has.</summary>
+    /// <summary>The owner whose command quota has paid for a batch of the last block; null if none has.</summary>
     internal string? HistoryPayerOf(int batch) => batch < _historyPayers.Count ? _historyPayers[batch] : null;
 
     /// <summary>Looks up a batch's results without changing state; null unless all its commands have executed.</summary>

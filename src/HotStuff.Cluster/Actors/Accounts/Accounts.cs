@@ -105,7 +105,7 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
         }
     }
 
-    /// <summary>Applies the history quota to a peer's verified batch. One that may be a replay never counts against its member.</summary>
+    /// <summary>Applies the command quota to a peer's verified batch. One that may be a replay never counts against its member.</summary>
     public bool TryAcceptIntoHistory(ReplicaId peer, CommandBatch batch)
     {
         var isNew = Sessions.TryGetValue(batch.Client, out var session) && batch.FirstSequence > Math.Max(session.Settled, session.Ordered);
@@ -253,7 +253,7 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
     /// <summary>Who pays for a session, and a sequence number that ran a while ago. Batches up to it are probably replays.</summary>
     public readonly record struct Session(Payer Payer, long Settled)
     {
-        /// <summary>The highest sequence number in a block, whether it ran or not. It is kept only under a history quota.</summary>
+        /// <summary>The highest sequence number in a block, whether it ran or not. It is kept only under a command quota.</summary>
         public long Ordered { get; init; }
     }
 }

@@ -5,7 +5,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Cluster.Gateway;
 
 /// <summary>
-/// Keeps batches beyond a member's history quota out of this replica's mempool (docs/internals/commands-and-blocks.md, "The command
+/// Keeps batches beyond a member's command quota out of this replica's mempool (docs/internals/commands-and-blocks.md, "The command
 /// quota"). Thread-safe.
 /// </summary>
 /// <remarks>

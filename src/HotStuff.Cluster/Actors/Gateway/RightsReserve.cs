@@ -5,7 +5,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Cluster.Gateway;
 
 /// <summary>
-/// Lets a member beyond its history quota revoke keys, and open the sessions that queries need. Only the gateway actor uses it.
+/// Lets a member beyond its command quota revoke keys, and open the sessions that queries need. Only the gateway actor uses it.
 /// </summary>
 /// <remarks>Each client key has a share, and administrators have a total of their own, so that a thief cannot use theirs up.</remarks>
 internal sealed class RightsReserve(TimeProvider time)

@@ -23,7 +23,7 @@ internal sealed record ExecutorSetup
     /// <summary>Publishes the executed height to other threads.</summary>
     public required ExecutedHeight Height { get; init; }
 
-    /// <summary>Receives the members' usage of the history quota.</summary>
+    /// <summary>Receives the members' usage of the command quota.</summary>
     public required HistoryBudget HistoryBudget { get; init; }
 
     /// <summary>Receives the checksum of each executed block.</summary>

@@ -126,7 +126,7 @@ internal sealed class NodeMetrics : IDisposable
             ValidatorUnpaid,
             () => node.Configuration.Committee.Validators.Select(one => Of(one, node.Counters.UnpaidBytesOf(one))),
             "By",
-            "Size of the batches in the validator's blocks for which no member's history quota has paid");
+            "Size of the batches in the validator's blocks for which no member's command quota has paid");
 
         bool IsVoting() => node.Configuration.Committee.Contains(node.Self);
 
@@ -276,7 +276,7 @@ internal sealed class NodeMetrics : IDisposable
         _meter.CreateObservableGauge(StorageUsed, () => Used(Report?.Storage), "By", "The part of its storage quota that a member uses");
         ReportGauge("hotstuff.history_quota", "By", "The bytes that each member may order per hour", report => report.HistoryUsage?.Quota);
         _meter.CreateObservableGauge(
-            HistoryUsed, () => Used(Report?.HistoryUsage), "By", "The part of its history quota that a member uses");
+            HistoryUsed, () => Used(Report?.HistoryUsage), "By", "The part of its command quota that a member uses");
 
         IEnumerable<Measurement<long>> Used(StateMachine.StorageUsage? usage)
         {
