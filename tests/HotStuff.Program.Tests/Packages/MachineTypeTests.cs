@@ -13,19 +13,19 @@ public sealed class MachineTypeTests(PackageFolder folder)
     private const string ToolPrefix = "hotstuff.";
 
     [Fact]
-    public void Every_packed_file_has_code_for_the_platform_of_its_package()
+    public void Every_packed_file_has_code_for_the_platform_of_its_package_or_folder()
     {
         var binaries = folder.Packages.SelectMany(BinariesOf).ToList();
 
         Assert.Contains(binaries, binary => binary is { Package: "hotstuff.osx-arm64", Platforms: ["osx-arm64"] });
         Assert.All(binaries, binary => Assert.True(
-            binary.Platforms is [Portable] || binary.Platforms.Contains(PlatformOf(binary.Package)),
+            binary.Platforms is [Portable] || binary.Platforms.Contains(PlatformOf(binary.Package, binary.File)),
             $"{binary.File} in {binary.Package} is for {string.Join(" and ", binary.Platforms)}"));
     }
 
-    private static string PlatformOf(string package) => package.StartsWith(ToolPrefix, StringComparison.Ordinal)
+    private static string PlatformOf(string package, string file) => package.StartsWith(ToolPrefix, StringComparison.Ordinal)
         ? package[ToolPrefix.Length..].Replace("-musl", "", StringComparison.Ordinal)
-        : Portable;
+        : file.Split('/') is ["precompiled", var platform, ..] ? platform.Replace("-musl", "", StringComparison.Ordinal) : Portable;
 
     private IEnumerable<(string Package, string File, string[] Platforms)> BinariesOf(string package)
     {
