@@ -40,10 +40,15 @@ internal sealed class EpochMemory(Genesis genesis, string directory)
 
     /// <inheritdoc cref="KnownTo"/>
     /// <remarks>If the genesis file has another history, that one wins.</remarks>
-    public EpochChain Recall()
+    public EpochChain Recall() => Recall(out _);
+
+    /// <summary>The same, and whether the genesis file has overruled the remembered epochs. The next update replaces those.</summary>
+    public EpochChain Recall(out bool isOverruled)
     {
         var listed = EpochChain.TrustedBy(genesis);
-        return listed.Merge(Read(FilePath), out _) ?? listed;
+        var known = listed.Merge(Read(FilePath), out _);
+        isOverruled = known is null;
+        return known ?? listed;
     }
 
     /// <summary>The same with the forgotten epochs, until new ones replace them. A salvage must repeat their changes of keys.</summary>
@@ -86,7 +91,7 @@ internal sealed class EpochMemory(Genesis genesis, string directory)
 
     private string? Update(Func<EpochChain, EpochChain> change)
     {
-        if (Recall() is var known && change(known) == known)
+        if (Recall(out var isOverruled) is var known && change(known) == known && !isOverruled)
             return null;
         try
         {

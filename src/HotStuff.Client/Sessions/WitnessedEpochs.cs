@@ -7,18 +7,28 @@ namespace HotStuff.Client.Sessions;
 /// Holds the epochs that a client remembers. It remembers an epoch once f+1 of its validators are in it. It forgets the epoch only if a
 /// quorum of the same validators deny it, so retired keys have no say. Changes run under the lock of <see cref="EpochTracker"/>.
 /// </summary>
-internal sealed class WitnessedEpochs(ClientOptions options)
+internal sealed class WitnessedEpochs
 {
-    private readonly EpochMemory? _memory = EpochMemory.Of(options.Genesis);
-    private volatile EpochChain _chain = EpochMemory.KnownTo(options.Genesis);
+    private readonly ClientOptions _options;
+    private readonly EpochMemory? _memory;
+    private volatile EpochChain _chain;
     private volatile Task _saved = Task.CompletedTask;
+
+    // The memory has another history than the genesis file, and would mislead whoever uses an older genesis file in the same folder.
+    private bool _isMemoryOverruled;
+
+    public WitnessedEpochs(ClientOptions options)
+    {
+        (_options, _memory) = (options, EpochMemory.Of(options.Genesis));
+        _chain = _memory?.Recall(out _isMemoryOverruled) ?? EpochChain.TrustedBy(options.Genesis);
+    }
 
     public EpochChain Chain => _chain;
 
     /// <summary>Completes when the changes so far are written.</summary>
     public Task Saved => _saved;
 
-    private Epoch Listed => new(options.Genesis.Handovers.Length);
+    private Epoch Listed => new(_options.Genesis.Handovers.Length);
 
     /// <summary>The number of connected validators that are in this epoch, and not in another history's epoch of that number.</summary>
     public static int WitnessesOf(EpochLinks epoch, EpochChain chain) => epoch.All.Count(link => link.Claim.IsIn(epoch.Epoch, chain));
@@ -26,13 +36,13 @@ internal sealed class WitnessedEpochs(ClientOptions options)
     /// <summary>Remembers the latest verified epoch, if it has enough witnesses.</summary>
     public void Observe(EpochLinks latest, EpochChain verified)
     {
-        if (latest.Epoch <= _chain.Latest.Epoch || latest.Epoch != verified.Latest.Epoch
+        if ((latest.Epoch <= _chain.Latest.Epoch && !_isMemoryOverruled) || latest.Epoch != verified.Latest.Epoch
             || !latest.Choice(isConnected: true).IsWitnessed(verified))
         {
             return;
         }
 
-        _chain = verified;
+        (_chain, _isMemoryOverruled) = (verified, false);
         Save(memory => memory.Remember(verified));
     }
 
@@ -70,7 +80,7 @@ internal sealed class WitnessedEpochs(ClientOptions options)
         if (_memory is not { } memory)
             return;
         var before = _saved;
-        _saved = options.Runtime.Run(async () =>
+        _saved = _options.Runtime.Run(async () =>
         {
             await before;
             write(memory);

@@ -155,6 +155,22 @@ public sealed class RememberedEpochsTests : IAsyncLifetime, IDisposable
         Assert.Equal(real.End!.Statement, EpochMemory.KnownTo(_genesis.Remembering(real.Since(Epoch.Genesis))).End!.Statement);
     }
 
+    [Theory]
+    [InlineData(1, false)]
+    [InlineData(4, true)]
+    public async Task The_history_of_a_recent_genesis_file_replaces_another_once_it_has_witnesses(int witnesses, bool isReplaced)
+    {
+        var (lost, real) = (After(First, 2), After(First, 1, height: 6));
+        Memory.Remember(lost);
+        Listing(real).Save(_directory.File("recent.json"));
+        _cluster.Replicas[..witnesses].ForEach(replica => replica.Enter(real));
+
+        var recent = new ClientOptions { Genesis = Genesis.Load(_directory.File("recent.json")) };
+        await HotStuffClient.AskStatusAsync(recent, includeDigest: false, Eventually.Deadline);
+
+        AssertRemembers(isReplaced ? real : lost);
+    }
+
     [Fact]
     public void Only_a_replica_replaces_a_history_and_no_writer_shortens_one()
     {
