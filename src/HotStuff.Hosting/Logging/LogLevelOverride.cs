@@ -11,8 +11,7 @@ namespace HotStuff.Hosting;
 /// </summary>
 internal sealed class LogLevelOverride : IPostConfigureOptions<LoggerFilterOptions>, IOptionsChangeTokenSource<LoggerFilterOptions>
 {
-    private const string Host = "Microsoft.Extensions.Hosting.Internal.Host";
-
+    private static readonly string[] Hosts = ["Microsoft.Extensions.Hosting.Internal.Host", "Microsoft.AspNetCore.Hosting.Diagnostics"];
     private static readonly string[] Categories = ["HotStuff", "Akka"];
 
     private ConfigurationReloadToken _changed = new();
@@ -29,7 +28,7 @@ internal sealed class LogLevelOverride : IPostConfigureOptions<LoggerFilterOptio
         Reload();
     }
 
-    /// <summary>Keeps the host from repeating a logged startup failure with a stack trace.</summary>
+    /// <summary>Keeps the host and its web server from repeating a logged startup failure with a stack trace.</summary>
     public void SilenceHost()
     {
         _silencesHost = true;
@@ -41,7 +40,7 @@ internal sealed class LogLevelOverride : IPostConfigureOptions<LoggerFilterOptio
         if (_level is { } level)
             Replace(options, Categories, level);
         if (_silencesHost)
-            Replace(options, [Host], LogLevel.None);
+            Replace(options, Hosts, LogLevel.None);
     }
 
     private static void Replace(LoggerFilterOptions options, string[] categories, LogLevel level)

@@ -2,9 +2,11 @@ using System.Net;
 using System.Security.Claims;
 using HotStuff.Crypto;
 using HotStuff.Hosting;
+using HotStuff.Hosting.Tests.Support;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using static HotStuff.Typed.Tests.UsersHost;
 
 namespace HotStuff.Typed.Tests;
@@ -14,8 +16,13 @@ public sealed class WebAccessTests : IDisposable
     private static readonly string Eve = TokenOf("""{"iss":"staff","sub":"eve"}""");
 
     private readonly TemporaryDirectory _directory = new();
+    private readonly LogLines _log = new();
 
-    public void Dispose() => _directory.Dispose();
+    public void Dispose()
+    {
+        _log.Dispose();
+        _directory.Dispose();
+    }
 
     [Theory]
     [InlineData("Production", HttpStatusCode.Forbidden)]
@@ -82,12 +89,13 @@ public sealed class WebAccessTests : IDisposable
     }
 
     [Fact]
-    public async Task An_empty_token_file_fails_the_start()
+    public async Task An_empty_token_file_fails_the_start_without_a_stack_trace()
     {
         TokenFile.Generate(_directory.File("api.token"));
         await File.WriteAllTextAsync(_directory.File("api.token"), "\n");
 
         Assert.Contains("empty", (await Assert.ThrowsAnyAsync<HotStuffException>(StartWithTokenAsync)).Message, StringComparison.Ordinal);
+        Assert.Null(Assert.Single(_log.All, line => line.Level >= LogLevel.Error).Exception);
     }
 
     private static void AnyUser(AuthorizationPolicyBuilder policy) => policy.RequireAuthenticatedUser();
@@ -118,7 +126,11 @@ public sealed class WebAccessTests : IDisposable
     }
 
     private Task<UsersHost> StartWithTokenAsync() => StartAsync(
-        builder => builder.Configuration["HotStuffClient:ApiTokenFile"] = _directory.File("api.token"),
+        builder =>
+        {
+            builder.Configuration["HotStuffClient:ApiTokenFile"] = _directory.File("api.token");
+            builder.Logging.AddProvider(_log);
+        },
         app =>
         {
             app.UseApiToken();
