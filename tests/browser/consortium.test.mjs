@@ -27,7 +27,8 @@ test("a member's page opens only with that member's token", { skip }, () => visi
   assert.equal((await page.goto(withToken('beta'))).status(), 401);
   await page.goto(withToken('alpha'));
   await says(page, '#title', /^r0 \(alpha\)/);
-  await page.goto(address);
+  assert.equal(page.url(), address);
+  await page.reload();
   await says(page, '#explanation', /^Commands commit/);
   await says(page, '#requests', /Add[1-9]/);
 }));

@@ -98,4 +98,7 @@ class Live {
   }
 }
 
+// The node has exchanged a token in the address for a cookie. A shared screen or a copied link must not show it.
+if (location.search) history.replaceState(null, '', location.pathname);
+
 export const live = new Live();
