@@ -64,8 +64,8 @@ internal sealed class CheckpointChoice(CatchUpSetup setup)
             return;
         (_histories, _completed) = (histories, null);
         Abandon(attempt, now);
-        var factor = Math.Clamp(2 * (PauseOf(attempt.Statement)?.Factor ?? 0), 1, MaxPauseFactor);
-        var pause = new Pause(attempt.Claim, factor, now + (factor * (now - attempt.Begun + setup.RequestTimeout)));
+        var (earlier, cost) = (PauseOf(attempt.Statement)?.Rejections ?? 0, now - attempt.Begun + setup.RequestTimeout);
+        var pause = new Pause(attempt.Claim, earlier + 1, now + new Backoff(cost, MaxPauseFactor * cost).At(earlier));
         foreach (var peer in attempt.OfferedBy)
             _histories[peer] = _histories[peer] with { Pause = pause };
     }
@@ -83,7 +83,7 @@ internal sealed class CheckpointChoice(CatchUpSetup setup)
 
     private readonly record struct History(int LastAbandoned, TimeSpan Spent, Pause? Pause);
 
-    private sealed record Pause(CheckpointClaim Rejected, int Factor, TimeSpan Until);
+    private sealed record Pause(CheckpointClaim Rejected, int Rejections, TimeSpan Until);
 }
 
 /// <summary>An attempt to download the snapshot of a checkpoint.</summary>

@@ -33,7 +33,7 @@ internal sealed class PeerShares(ReplicaId self, TimeSpan minTimeout)
 
     /// <summary>The timeout after which a request counts as lost. It doubles with each consecutive loss.</summary>
     public TimeSpan ExpiryOf(ReplicaId peer, int losses) =>
-        Bounded(Max(Timeout, 2 * Of(peer).ResponseTime) * Math.Min(Math.Pow(2, losses), MaxStretch));
+        new Backoff(Max(Timeout, 2 * Of(peer).ResponseTime), MaxStretch * minTimeout).At(losses);
 
     public void Responded(ReplicaId peer, TimeSpan took)
     {
