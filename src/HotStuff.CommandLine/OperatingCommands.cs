@@ -11,14 +11,14 @@ internal static class OperatingCommands
     public static IReadOnlyList<string> Others { get; } =
         ["demo", "up", "down", "supervise", "bench", "load", "experiment", "simulate", "replay", "chaos"];
 
-    public static IReadOnlyList<CommandEntry> Of(INodeExtension? extension = null) =>
+    public static IReadOnlyList<CommandEntry> Of(Func<INodeExtension>? extension = null) =>
     [
         new("kv", CommandGroup.Try, "Reads and writes the key-value store", () => new KvCommand()),
         new("keygen", CommandGroup.SetUp, "Creates a genesis file and the replicas' keys", () => new KeygenCommand()),
         new("member", CommandGroup.SetUp, "Founds or joins a chain that has several owners", () => new MemberCommand()),
         new("provision", CommandGroup.SetUp, "Creates deployment files for systemd or Kubernetes", () => new ProvisionCommand()),
         new("certificate", CommandGroup.SetUp, "Issues a TLS certificate", () => new CertificateCommand()),
-        new("node", CommandGroup.Run, "Runs a replica", () => new NodeCommand(extension)),
+        new("node", CommandGroup.Run, "Runs a replica", () => new NodeCommand(extension?.Invoke())),
         new("seed", CommandGroup.Run, "Runs a seed node of the management cluster", () => new SeedCommand()),
         new("signer", CommandGroup.Run, "Holds a replica's keys in a separate process", () => new SignerCommand()),
         new("settings", CommandGroup.Run, "Lists the node's settings", () => new SettingsCommand()),

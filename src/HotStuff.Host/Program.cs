@@ -10,7 +10,7 @@ internal static class Program
     /// <summary>The command line, with the commands that this build includes.</summary>
     public static HostCommandLine CommandLine { get; } = new(
 #if LABORATORY
-        [.. LaboratoryCommands.All, .. OperatingCommands.Of(new TestNodeOptions())]);
+        [.. LaboratoryCommands.All, .. OperatingCommands.Of(() => new TestNodeOptions())]);
 #else
         OperatingCommands.Of());
 #endif

@@ -21,7 +21,7 @@ internal sealed class FeedExchange(int self, Func<int> replicas, IActorRef feed)
 
     /// <remarks><paramref name="replicas"/> returns the lowest replica index that has never been used.</remarks>
     internal static Props Props(int self, Func<int> replicas, IActorRef feed) =>
-        Akka.Actor.Props.Create(() => new FeedExchange(self, replicas, feed));
+        ActorProps.Of(() => new FeedExchange(self, replicas, feed));
 
     /// <summary>A frame of this replica, for the others.</summary>
     internal sealed record Own(FeedFrame Frame);

@@ -25,12 +25,13 @@ internal sealed class HyperionOpsSerializer(ExtendedActorSystem system) : Serial
     private static readonly Type[] Messages = [typeof(OpsMessages.Frame), typeof(OpsMessages.Watcher)];
     private static readonly Type[][] Fields = [.. Messages.Select(FieldsOf)];
 
-    private readonly Hyperion.Serializer _hyperion = new(SerializerOptions.Default
+    // Hyperion generates code, and these messages flow only while somebody watches the page.
+    private readonly Lazy<Hyperion.Serializer> _hyperion = new(() => new(SerializerOptions.Default
         .WithVersionTolerance(false)
         .WithPreserveObjectReferences(false)
         .WithIgnoreSerializable(true)
         .WithDisallowUnsafeType(true)
-        .WithKnownTypes(Messages));
+        .WithKnownTypes(Messages)));
 
     public override int Identifier => WireIdentifier;
 
@@ -39,7 +40,7 @@ internal sealed class HyperionOpsSerializer(ExtendedActorSystem system) : Serial
     public override byte[] ToBinary(object obj)
     {
         using var bytes = new MemoryStream();
-        _hyperion.Serialize(obj, bytes);
+        _hyperion.Value.Serialize(obj, bytes);
         return bytes.ToArray();
     }
 
@@ -51,7 +52,7 @@ internal sealed class HyperionOpsSerializer(ExtendedActorSystem system) : Serial
         if (number < 0 || bytes.Length > MaxBytes || !HasShape(bytes, number))
             throw new SerializationException("not a message of the management cluster");
         using var stream = new MemoryStream(bytes, writable: false);
-        return _hyperion.Deserialize<object>(stream);
+        return _hyperion.Value.Deserialize<object>(stream);
     }
 
     /// <summary>The fields of a message in the order in which Hyperion writes them: by name.</summary>

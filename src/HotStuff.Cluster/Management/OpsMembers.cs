@@ -11,7 +11,7 @@ internal sealed class OpsMembers(OpsMembers.Listing listing) : UntypedActor
     private readonly Dictionary<UniqueAddress, Member> _members = [];
     private readonly HashSet<UniqueAddress> _unreachable = [];
 
-    public static Props Props(Listing listing) => Akka.Actor.Props.Create(() => new OpsMembers(listing));
+    public static Props Props(Listing listing) => ActorProps.Of(() => new OpsMembers(listing));
 
     protected override void PreStart() => _cluster.Subscribe(
         Self,

@@ -27,7 +27,7 @@ internal sealed class SeedWatch(SeedWatch.Setup setup) : UntypedActor, IWithTime
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(Setup setup) => Akka.Actor.Props.Create(() => new SeedWatch(setup));
+    public static Props Props(Setup setup) => ActorProps.Of(() => new SeedWatch(setup));
 
     public static IEnumerable<Address> ReachableIn(ClusterEvent.CurrentClusterState state) => state.Members
         .Except(state.Unreachable)

@@ -19,7 +19,7 @@ internal sealed class FeedActor(ClusterFeed feed, IActorRef consensus) : Untyped
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>Props of the actor.</summary>
-    public static Props Props(ClusterFeed feed, IActorRef consensus) => Akka.Actor.Props.Create(() => new FeedActor(feed, consensus));
+    public static Props Props(ClusterFeed feed, IActorRef consensus) => ActorProps.Of(() => new FeedActor(feed, consensus));
 
     /// <summary>Introduces the <see cref="FeedExchange"/>, or reports that the exchange has stopped.</summary>
     internal sealed record ExchangeReady(IActorRef Exchange);

@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace HotStuff.Cluster;
 
-/// <summary>Props for actors with an internal constructor. Akka's own props find only public constructors.</summary>
+/// <summary>Akka's own props find only public constructors, and compile an expression for each argument, which slows a start.</summary>
 internal static class ActorProps
 {
     public static Props Of<TActor>(Func<TActor> create)

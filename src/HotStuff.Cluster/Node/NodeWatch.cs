@@ -17,7 +17,7 @@ internal sealed class NodeWatch(Action<string> failed) : UntypedActor
     /// Creates the props. Subscribe the actor to <see cref="Error"/> before starting the watched actors, so it sees start-up failures.
     /// </summary>
     /// <param name="failed">Called with a one-line reason when a watched actor stops.</param>
-    public static Props Props(Action<string> failed) => Akka.Actor.Props.Create(() => new NodeWatch(failed));
+    public static Props Props(Action<string> failed) => ActorProps.Of(() => new NodeWatch(failed));
 
     /// <summary>Asks to watch one more actor.</summary>
     /// <param name="Actor">The actor to watch.</param>

@@ -17,7 +17,7 @@ internal sealed class LinkLog(IEnumerable<Address> peers) : UntypedActor
 
     /// <summary>Props of the actor.</summary>
     /// <param name="peers">The peers; other addresses are untrusted and ignored.</param>
-    public static Props Props(IEnumerable<Address> peers) => Akka.Actor.Props.Create(() => new LinkLog(peers));
+    public static Props Props(IEnumerable<Address> peers) => ActorProps.Of(() => new LinkLog(peers));
 
     protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(RemotingLifecycleEvent));
 

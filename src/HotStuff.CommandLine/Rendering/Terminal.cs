@@ -8,9 +8,10 @@ internal static class Terminal
 {
     private const int PlainWidth = 160;
 
+    private static readonly Lazy<IAnsiConsole> Styled = new(Create);
     private static volatile bool _isRedrawn;
 
-    public static IAnsiConsole Output { get; } = Create();
+    public static IAnsiConsole Output => Styled.Value;
 
     /// <summary>Opens standard output for bytes. It can be replaced, because <see cref="Console.SetOut"/> redirects only text.</summary>
     public static Func<Stream> OpenRawOutput { get; set; } = Console.OpenStandardOutput;

@@ -31,7 +31,7 @@ internal sealed class PacemakerActor : UntypedActor
     }
 
     /// <summary>Props of the actor.</summary>
-    public static Props Props(TimeProvider time) => Akka.Actor.Props.Create(() => new PacemakerActor(time));
+    public static Props Props(TimeProvider time) => ActorProps.Of(() => new PacemakerActor(time));
 
     protected override void PostStop()
     {

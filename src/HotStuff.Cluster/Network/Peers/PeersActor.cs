@@ -53,7 +53,7 @@ internal sealed class PeersActor : UntypedActor, IWithTimers
     private ChainId Chain => _setup.Committee.Chain;
 
     /// <summary>Props of the actor.</summary>
-    public static Props Props(Setup setup) => Akka.Actor.Props.Create(() => new PeersActor(setup));
+    public static Props Props(Setup setup) => ActorProps.Of(() => new PeersActor(setup));
 
     protected override void PreStart()
     {

@@ -41,7 +41,7 @@ internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
     /// <summary>Requests proofs for a key. The reply is <see cref="ExecutorActor.Answered"/> with <see cref="KeyProofs"/>.</summary>
     public sealed record Ask(object Asker, long Id, ReadOnlyMemory<byte> Key, int Checkpoints) : IClientTraffic;
 
-    public static Props Props(Setup setup) => Akka.Actor.Props.Create(() => new ProofActor(setup));
+    public static Props Props(Setup setup) => ActorProps.Of(() => new ProofActor(setup));
 
     protected override void PostStop() => _building?.Entries.Dispose();
 

@@ -52,7 +52,7 @@ internal static class OwnersFormat
         return owners.Select(Problem).FirstOrDefault(problem => problem is not null)
             ?? Repeated("name", owners.Select(owner => owner.Name))
             ?? Repeated("key", owners.SelectMany(owner => owner.Identifiers))
-            ?? Repeated("replica", owners.SelectMany(owner => owner.Replicas))
+            ?? Repeated("replica", owners.SelectMany(owner => owner.Replicas.Select(replica => $"{replica}")))
             ?? (from key in limits.Authorities?.Keys ?? []
                 let owner = limits.Owners.Of(key)
                 where owner is not null && owner.Authority != key
@@ -71,10 +71,13 @@ internal static class OwnersFormat
             : $"the id or a key of {owner.Name} is malformed; allowed: {Ed25519PublicKeys.Allowed}, in lower case";
     }
 
-    private static string? Repeated<T>(string kind, IEnumerable<T> values)
-        where T : notnull =>
-        values.CountBy(value => value).Where(count => count.Value > 1)
-            .Select(count => $"the {kind} {count.Key} is listed twice, and can never be used again or by another owner").FirstOrDefault();
+    private static string? Repeated(string kind, IEnumerable<string> values)
+    {
+        var seen = new HashSet<string>(StringComparer.Ordinal);
+        return values.FirstOrDefault(value => !seen.Add(value)) is { } repeated
+            ? $"the {kind} {repeated} is listed twice, and can never be used again or by another owner"
+            : null;
+    }
 
     private static ListedOwner DecodeOwner(JsonFields fields)
     {

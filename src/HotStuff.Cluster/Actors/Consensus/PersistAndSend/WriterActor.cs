@@ -12,7 +12,7 @@ namespace HotStuff.Cluster;
 internal sealed class WriterActor(IReplicaStore store) : UntypedActor
 {
     /// <summary>Props of the actor.</summary>
-    public static Props Props(IReplicaStore store) => Akka.Actor.Props.Create(() => new WriterActor(store));
+    public static Props Props(IReplicaStore store) => ActorProps.Of(() => new WriterActor(store));
 
     protected override void OnReceive(object message)
     {
