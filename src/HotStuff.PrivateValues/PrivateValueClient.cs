@@ -125,8 +125,7 @@ public sealed class PrivateValueClient
         var holding = await holder.HoldingOfAsync(value.Sender, cancellationToken);
         if (row.StateOf(holding.Self) is null)
             throw Refusals.Of(PrivateValueProblem.ValueForbidden, $"this member is no reader of the value {value.Id}");
-        await holding.RequestErasureAsync([value.Id], cancellationToken);
-        await holding.EraseAsync([value.Id], cancellationToken);
+        await holding.EraseNowAsync(value.Id, cancellationToken);
     }
 
     private static byte[] JsonOf<T>(T value)

@@ -11,6 +11,8 @@ internal sealed class Holding(Holder holder, string self, string sender, Shelf s
     private readonly Lock _lock = new();
     private long? _replayed;
     private long _checkAt;
+    private Batcher<FetchResult>? _fetches;
+    private Batcher<bool>? _erasures;
 
     public string Self => self;
 
@@ -86,39 +88,39 @@ internal sealed class Holding(Holder holder, string self, string sender, Shelf s
         await RequestErasureAsync(rows.Values.Where(row => row.IsFor(self)).Select(row => row.Id), cancellation);
     }
 
-    /// <summary>
-    /// Stores and acknowledges those of the values that this member should hold, and that no other call is fetching. Returns the ids that
-    /// it has downloaded, and the problem with the first missing one.
-    /// </summary>
-    public async Task<(List<Guid> Downloaded, string? Problem)> FetchAsync(
-        IEnumerable<Guid> ids, bool isDamaged, CancellationToken cancellation)
+    /// <summary>Fetches a value that is missing or damaged, for a caller that waits for it.</summary>
+    public Task<FetchResult> FetchNowAsync(ValueRow row, CancellationToken cancellation) => row.Length > ValueRow.SmallBytes
+        ? FetchAsync([row.Id], isDamaged: true, cancellation)
+        : LazyInitializer.EnsureInitialized(ref _fetches, () => new(ids => FetchAsync(ids, isDamaged: true, CancellationToken.None)))
+            .RunAsync(row.Id, cancellation);
+
+    /// <summary>Stores and acknowledges those of the values that this member should hold, and that no other call is fetching.</summary>
+    public async Task<FetchResult> FetchAsync(IEnumerable<Guid> ids, bool isDamaged, CancellationToken cancellation)
     {
         using var claim = Claims.Take(ids, cancellation);
         try
         {
-            return claim.Ids.Count == 0 ? ([], null) : await FetchAsync(claim, isDamaged);
+            return claim.Ids.Count == 0 ? new([], []) : await FetchAsync(claim, isDamaged);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             // One of the values is being erased. The others are fetched again, even if they are in no queue.
             CheckWithin(TimeSpan.FromMinutes(1));
-            return ([], null);
+            return new([], []);
         }
     }
 
     public Task AcknowledgeAsync(IEnumerable<Guid> ids, CancellationToken cancellation) =>
         Chain.SendAsync(ids, some => new AcknowledgePrivateValues(sender, some), cancellation);
 
-    public Task RequestErasureAsync(IEnumerable<Guid> ids, CancellationToken cancellation) =>
-        Chain.SendAsync(ids, some => new ErasePrivateValues(sender, some), cancellation);
-
-    /// <summary>Deletes values that the chain has erased for this member, and confirms that.</summary>
-    public async Task EraseAsync(IReadOnlyCollection<Guid> ids, CancellationToken cancellation)
-    {
-        await Claims.EndAsync(ids).WaitAsync(cancellation);
-        await shelf.EraseAsync(ids);
-        await Chain.SendAsync(ids, some => new ConfirmPrivateErasures(sender, some), cancellation);
-    }
+    /// <summary>Erases a value on the chain, and deletes this member's copy.</summary>
+    public Task EraseNowAsync(Guid id, CancellationToken cancellation) =>
+        LazyInitializer.EnsureInitialized(ref _erasures, () => new(async ids =>
+        {
+            await RequestErasureAsync(ids, CancellationToken.None);
+            await EraseAsync(ids, CancellationToken.None);
+            return true;
+        })).RunAsync(id, cancellation);
 
     /// <summary>Works through the queue of erasures once.</summary>
     public async Task EraseQueuedAsync(CancellationToken cancellation)
@@ -142,7 +144,18 @@ internal sealed class Holding(Holder holder, string self, string sender, Shelf s
         }
     }
 
-    private async Task<(List<Guid> Downloaded, string? Problem)> FetchAsync(Claims.Claim claim, bool isDamaged)
+    private Task RequestErasureAsync(IEnumerable<Guid> ids, CancellationToken cancellation) =>
+        Chain.SendAsync(ids, some => new ErasePrivateValues(sender, some), cancellation);
+
+    /// <summary>Deletes values that the chain has erased for this member, and confirms that.</summary>
+    private async Task EraseAsync(IReadOnlyCollection<Guid> ids, CancellationToken cancellation)
+    {
+        await Claims.EndAsync(ids).WaitAsync(cancellation);
+        await shelf.EraseAsync(ids);
+        await Chain.SendAsync(ids, some => new ConfirmPrivateErasures(sender, some), cancellation);
+    }
+
+    private async Task<FetchResult> FetchAsync(Claims.Claim claim, bool isDamaged)
     {
         var (found, members) = await ReadAsync(claim.Ids, claim.Token);
         var rows = claim.Ids.Select(found.GetValueOrDefault).OfType<ValueRow>().Where(row => row.IsFor(self)).ToList();
@@ -153,9 +166,6 @@ internal sealed class Holding(Holder holder, string self, string sender, Shelf s
         var awaited = rows.Except(missing).Where(row => row.StateOf(self) == HolderState.Awaiting);
         await AcknowledgeAsync(awaited.Select(row => row.Id), claim.Token);
         var name = members.FirstOrDefault(member => member.Id == sender)?.Name ?? sender;
-        var others = missing.Count > 1 ? ", among others," : "";
-        return (
-            [.. lacking.Except(missing).Select(row => row.Id)],
-            missing is [var first, ..] ? $"the value {first.Id} of {name}{others} has not arrived: {reasons}" : null);
+        return new FetchResult([.. lacking.Except(missing).Select(row => row.Id)], missing.ConvertAll(row => row.Id), name, reasons);
     }
 }

@@ -33,9 +33,10 @@ internal sealed class Opener(Holder holder, TimeSpan patience)
             if (await OpenStoredAsync(holding, row, cancellation) is { } stored)
                 return stored;
 
-            var (downloaded, problem) = await holding.FetchAsync([row.Id], isDamaged: true, cancellation);
-            if (downloaded.Count > 0 && await TryOpenAsync(holding.Shelf, row, isVerified: true, cancellation) is { } fetched)
+            var fetch = await holding.FetchNowAsync(row, cancellation);
+            if (fetch.Downloaded.Contains(row.Id) && await TryOpenAsync(holding.Shelf, row, isVerified: true, cancellation) is { } fetched)
                 return fetched;
+            var problem = fetch.ProblemOf(row.Id);
             if (problem is not null && holder.Time.GetElapsedTime(start) >= patience)
                 throw Refusals.Of(PrivateValueProblem.ValueUnavailable, problem);
             // Without a problem, another call is fetching the value, possibly with many more.

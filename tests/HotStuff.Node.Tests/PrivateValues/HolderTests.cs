@@ -36,6 +36,31 @@ public sealed class HolderTests : IAsyncLifetime
         Assert.Equal($"{_other}-301", await _beta.OpenAsync(values[301]));
     }
 
+    [Fact]
+    public async Task Callers_that_wait_for_many_values_share_transfers_and_each_learns_only_its_own_problem()
+    {
+        var network = new Gated();
+        _beta = await _world.StartAsync("beta", network);
+        var values = await Task.WhenAll(Enumerable.Range(0, 100).Select(i => _alpha.ShareAsync($"{_other}-{i}", "beta")));
+        var damaged = await _alpha.ShareAsync(_secret, "beta");
+        Damage("alpha", _secret);
+        var holding = await _beta.Holder.HoldingOfAsync(_alpha.Id, default);
+        var ids = values.Append(damaged).Select(value => value.Id).ToList();
+        var (rows, _) = await holding.ReadAsync(ids, default);
+
+        var problems = ids.ConvertAll(async id => (await holding.FetchNowAsync(rows[id], default)).ProblemOf(id));
+        network.Open.SetResult();
+
+        Assert.Contains($"the value {damaged.Id} of alpha has not arrived", await problems[^1].Soon(), StringComparison.Ordinal);
+        Assert.All(await Task.WhenAll(problems[..^1]).Soon(), Assert.Null);
+        Assert.InRange(network.Requests, 1, Batcher<FetchResult>.MaxInFlight + 1);
+        Assert.Equal($"{_other}-99", await _beta.OpenAsync(values[99]));
+
+        await Task.WhenAll(values.Select(value => _beta.Client.EraseAsync(value))).Soon();
+        Assert.Equal(["alpha"], _world.PlacesOf(_other));
+        Assert.Equal([_alpha.Id], (await _alpha.Client.GetStatusAsync(values[99])).Holders.ToArray());
+    }
+
     [Theory]
     [InlineData(100)]
     [InlineData(Large)]
@@ -301,6 +326,28 @@ public sealed class HolderTests : IAsyncLifetime
         using var file = File.OpenWrite(_world.PathOf($"{folder}/{Marker.FilesWith(text, _world.PathOf(folder)).Single()}"));
         file.Seek(-1, SeekOrigin.End);
         file.WriteByte((byte)'!');
+    }
+
+    /// <summary>Counts the requests, and holds them until the test lets them pass.</summary>
+    private sealed class Gated : IValueNetwork
+    {
+        private readonly MemoryNetwork _inner = new();
+        private int _requests;
+
+        public TaskCompletionSource Open { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public int Requests => _requests;
+
+        public Task<Contact> ListenAsync(ValueServer server, CancellationToken cancellation) => _inner.ListenAsync(server, cancellation);
+
+        public async Task<Stream> FetchAsync(Source holder, FetchRequest request, CancellationToken cancellation)
+        {
+            Interlocked.Increment(ref _requests);
+            await Open.Task;
+            return await _inner.FetchAsync(holder, request, cancellation);
+        }
+
+        public ValueTask DisposeAsync() => _inner.DisposeAsync();
     }
 
     /// <summary>Delivers all but the end of a response, and the rest when the test says so.</summary>
