@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.Operations;
 
@@ -15,6 +16,9 @@ internal static class Mutations
         "Reverse", "Set", "SetAll", "SetAt", "SetValue", "Sort", "SymmetricExceptWith", "Take", "TryAdd", "TryDequeue", "TryPop",
         "TryPopRange", "TryRemove", "TryTake", "TryUpdate", "UnionWith", "Xor",
     ];
+
+    // A search of the body for each use of a local would take quadratic time.
+    private static readonly ConditionalWeakTable<IOperation, ILookup<ISymbol?, IVariableDeclaratorOperation>> Aliases = new();
 
     /// <summary>The variables, members and elements to which the operation may assign.</summary>
     public static IEnumerable<IOperation> AssignedBy(IOperation operation) => operation switch
@@ -42,7 +46,8 @@ internal static class Mutations
     public static IEnumerable<ISymbol> CapturesChangedBy(IDelegateCreationOperation creation)
     {
         var function = creation.Target is IMethodReferenceOperation reference
-            ? BodyOf(creation).OfType<ILocalFunctionOperation>().FirstOrDefault(local => AreSame(local.Symbol, reference.Method))
+            ? RootOf(creation).Descendants().OfType<ILocalFunctionOperation>()
+                .FirstOrDefault(local => AreSame(local.Symbol, reference.Method))
             : creation.Target;
         return function is null
             ? []
@@ -105,16 +110,21 @@ internal static class Mutations
 
     /// <summary>The value for which a local is only another name.</summary>
     private static IOperation? AliasedBy(ILocalReferenceOperation use) =>
-        use.Local.IsRef || (use.Local.Type.IsReferenceType
-            && !BodyOf(use).SelectMany(AssignedBy).Any(target => AreSame(VariableOf(target), use.Local)))
-            ? BodyOf(use).OfType<IVariableDeclaratorOperation>()
-                .FirstOrDefault(one => AreSame(one.Symbol, use.Local) && one.Syntax.Span.End <= use.Syntax.SpanStart)?.Initializer?.Value
-            : null;
+        Aliases.GetValue(RootOf(use), AliasesIn)[use.Local].FirstOrDefault(one => one.Syntax.Span.End <= use.Syntax.SpanStart)
+            ?.Initializer?.Value;
+
+    private static ILookup<ISymbol?, IVariableDeclaratorOperation> AliasesIn(IOperation body)
+    {
+        var assigned = new HashSet<ISymbol?>(body.Descendants().SelectMany(AssignedBy).Select(VariableOf), SymbolEqualityComparer.Default);
+        return body.Descendants().OfType<IVariableDeclaratorOperation>()
+            .Where(one => one.Symbol.IsRef || (one.Symbol.Type.IsReferenceType && !assigned.Contains(one.Symbol)))
+            .ToLookup(one => (ISymbol?)one.Symbol, SymbolEqualityComparer.Default);
+    }
 
     private static ISymbol? VariableOf(IOperation operation) =>
         (ISymbol?)(operation as ILocalReferenceOperation)?.Local ?? (operation as IParameterReferenceOperation)?.Parameter;
 
-    private static IEnumerable<IOperation> BodyOf(IOperation part) => part.Parent is { } parent ? BodyOf(parent) : part.Descendants();
+    private static IOperation RootOf(IOperation part) => part.Parent is { } parent ? RootOf(parent) : part;
 
     private static bool AreSame(ISymbol? one, ISymbol other) => SymbolEqualityComparer.Default.Equals(one, other);
 }

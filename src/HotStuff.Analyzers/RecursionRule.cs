@@ -13,8 +13,9 @@ internal sealed class RecursionRule
         "can call itself, and a stack overflow ends the process of every replica: use a loop with a limit",
         DiagnosticSeverity.Warning);
 
-    private readonly ConcurrentDictionary<ISymbol, ConcurrentQueue<Call>> _calls = new(SymbolEqualityComparer.Default);
+    private readonly ConcurrentQueue<Call> _calls = new();
     private readonly ConcurrentDictionary<ISymbol, ConcurrentQueue<ISymbol>> _overrides = new(SymbolEqualityComparer.Default);
+    private Cycles? _cycles;
 
     /// <summary>Records the call that an operation makes; null if it calls nothing in the project.</summary>
     public Call? Add(IOperation operation, ISymbol owner)
@@ -24,7 +25,7 @@ internal sealed class RecursionRule
         var instance = (operation as IInvocationOperation)?.Instance ?? (operation as IMemberReferenceOperation)?.Instance;
         var isOfBase = instance is IInstanceReferenceOperation && instance.Syntax.ToString() == "base";
         var call = new Call(DefinitionOf(CallerOf(operation) ?? owner), DefinitionOf(target), !isOfBase, operation.Syntax.GetLocation());
-        _calls.GetOrAdd(call.Caller, _ => new()).Enqueue(call);
+        _calls.Enqueue(call);
         return call;
     }
 
@@ -35,22 +36,11 @@ internal sealed class RecursionRule
             _overrides.GetOrAdd(DefinitionOf(declared), _ => new()).Enqueue(DefinitionOf(implementation));
     }
 
-    /// <summary>Whether the call can lead back to its caller.</summary>
+    /// <summary>Whether the call can lead back to its caller. Ask only after all calls and overrides were added.</summary>
     public bool IsRecursive(Call call)
     {
-        var seen = new HashSet<ISymbol>(SymbolEqualityComparer.Default);
-        var open = new Stack<Call>([call]);
-        while (open.Count > 0 && !seen.Contains(call.Caller))
-        {
-            var next = open.Pop();
-            foreach (var method in next.IsVirtual ? WithOverrides(next.Target) : [next.Target])
-            {
-                if (seen.Add(method) && _calls.TryGetValue(method, out var calls))
-                    calls.ToList().ForEach(open.Push);
-            }
-        }
-
-        return seen.Contains(call.Caller);
+        var cycles = _cycles ??= new Cycles([.. _calls.SelectMany(TargetsOf, (one, target) => (one.Caller, target))]);
+        return TargetsOf(call).Any(target => cycles.Contain(call.Caller, target));
     }
 
     private static ISymbol DefinitionOf(ISymbol symbol) =>
@@ -81,6 +71,8 @@ internal sealed class RecursionRule
 
         return null;
     }
+
+    private IEnumerable<ISymbol> TargetsOf(Call call) => call.IsVirtual ? WithOverrides(call.Target) : [call.Target];
 
     private IEnumerable<ISymbol> WithOverrides(ISymbol method) =>
         _overrides.TryGetValue(method, out var overrides) ? overrides.SelectMany(WithOverrides).Prepend(method) : [method];

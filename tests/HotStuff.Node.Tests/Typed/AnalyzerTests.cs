@@ -288,6 +288,8 @@ public sealed class AnalyzerTests
     [Theory]
     [InlineData("int Run() => Down(1); int Down<T>(T n) => Down(\"a\");", "HS0018")]
     [InlineData("int Run() => Other.Even(); class Other { public static int Even() => Odd; static int Odd => Even(); }", "HS0018, HS0018")]
+    [InlineData("int A() => B() + C(); int B() => C() + D(); int C() => D(); int D() => 1;", "")]
+    [InlineData("int A() => B() + C(); int B() => A(); int C() => D(); int D() => E() + C(); int E() => 1;", "HS0018, HS0018, HS0018, HS0018")]
     [InlineData("int Run() { return Down(); int Down() => Down(); }", "HS0018")]
     [InlineData("int Run(int n) => new[] { n }.Sum(Run);", "HS0018")]
     [InlineData("void Run() { Func<int, int> down = null; down = n => down(n - 1); down(1); }", "HS0018")]
