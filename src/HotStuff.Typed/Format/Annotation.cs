@@ -29,14 +29,14 @@ internal sealed record Annotation(NullabilityState State, Annotation[] Arguments
     {
         if (Parameter is not { } position)
             return Arguments is [] ? this : this with { Arguments = Array.ConvertAll(Arguments, argument => argument.In(use)) };
-        var given = use.Arguments.ElementAtOrDefault(position) ?? Unknown;
+        var given = position < use.Arguments.Length ? use.Arguments[position] : Unknown;
         return State == NullabilityState.NotNull ? given : given with { State = State };
     }
 
-    /// <summary>The annotation of the elements of a collection that has this one. For a dictionary, those are the values.</summary>
-    public Annotation OfElements(Type collection, Type element)
+    /// <summary>The annotation of the elements of a collection, or of a dictionary's values, in terms of its type parameters.</summary>
+    public static Annotation OfElements(Type collection, Type element)
     {
-        var (type, annotation) = WithBases(collection, this)
+        var (type, annotation) = WithBases(collection, Identity(collection))
             .First(one => one.Type.IsArray || one.Type.Namespace?.Split('.')[0] == nameof(System) || one.Type.BaseType is null);
         return type.IsArray || type.GenericTypeArguments.LastOrDefault() == element
             ? annotation.Arguments.LastOrDefault() ?? Unknown
@@ -45,9 +45,11 @@ internal sealed record Annotation(NullabilityState State, Annotation[] Arguments
 
     private static Type DefinitionOf(Type type) => type.IsGenericType ? type.GetGenericTypeDefinition() : type;
 
+    private static Type[] ArgumentsOf(Type type) => type.IsArray ? [type.GetElementType()!] : type.GetGenericArguments();
+
     private static Annotation Identity(Type type) => Unknown with
     {
-        Arguments = [.. type.GenericTypeArguments.Select((_, position) => new Annotation(NullabilityState.NotNull, [], position))],
+        Arguments = [.. ArgumentsOf(type).Select((_, position) => new Annotation(NullabilityState.NotNull, [], position))],
     };
 
     // The attribute of a class describes its base class.
@@ -78,7 +80,7 @@ internal sealed record Annotation(NullabilityState State, Annotation[] Arguments
             var state = (NullabilityState)(flags is [var all] ? all : flags?.ElementAtOrDefault(next++) ?? 0);
             return type.IsGenericParameter
                 ? new Annotation(state, [], type.GenericParameterPosition)
-                : new Annotation(state, Array.ConvertAll(type.IsArray ? [type.GetElementType()!] : type.GetGenericArguments(), ReadNext));
+                : new Annotation(state, Array.ConvertAll(ArgumentsOf(type), ReadNext));
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.Unicode;
@@ -14,6 +15,7 @@ namespace HotStuff.Typed;
 internal static class Completeness
 {
     private static readonly ConcurrentDictionary<JsonTypeInfo, Member[]> Members = new();
+    private static readonly ConcurrentDictionary<JsonTypeInfo, Element?> Elements = new();
 
     public static string? Problem(ReadOnlySpan<byte> json, JsonTypeInfo type)
     {
@@ -46,32 +48,42 @@ internal static class Completeness
             return ProblemInRecord(json, subtype, subtype == type ? declared : Annotation.Unknown);
         }
 
-        // A collection with a converter of its own has no element type.
-        var element = ValueConverters.SortsOrdinally(type.Type) ? type.Type.GenericTypeArguments[^1] : type.ElementType;
-        return element is null ? null : ProblemInElements(json, TypeOf(element, type.Options), declared.OfElements(type.Type, element));
+        return Elements.GetOrAdd(type, ElementOf) is { } element
+            ? ProblemInElements(json, element.Type, element.Declared.In(declared))
+            : null;
     }
 
     private static string? ProblemInElements(JsonElement collection, JsonTypeInfo type, Annotation declared)
     {
         if (collection.ValueKind == JsonValueKind.Object)
         {
-            return collection.EnumerateObject()
-                .Select(entry => ProblemIn(entry.Value, type, declared) is { } problem ? $"['{entry.Name}']{problem}" : null)
-                .FirstText();
+            foreach (var entry in collection.EnumerateObject())
+            {
+                if (ProblemIn(entry.Value, type, declared) is { } problem)
+                    return $"['{entry.Name}']{problem}";
+            }
+
+            return null;
         }
 
-        return collection.EnumerateArray()
-            .Select((element, index) => ProblemIn(element, type, declared) is { } problem ? Invariant($"[{index}]{problem}") : null)
-            .FirstText();
+        var index = 0;
+        foreach (var element in collection.EnumerateArray())
+        {
+            if (ProblemIn(element, type, declared) is { } problem)
+                return Invariant($"[{index}]{problem}");
+            index++;
+        }
+
+        return null;
     }
 
     private static string? ProblemInRecord(JsonElement record, JsonTypeInfo type, Annotation use)
     {
         foreach (var member in Members.GetOrAdd(type, MembersOf))
         {
-            var declared = member.Declared.In(use);
+            var declared = member.IsOfGenericType ? member.Declared.In(use) : member.Declared;
             var isNullable = member.AcceptsNull && (!member.IsOfGenericType || declared.State != NullabilityState.NotNull);
-            var problem = !record.TryGetProperty(member.Name, out var value) ? (isNullable || member.HasDefault ? null : " is missing")
+            var problem = !record.TryGetProperty(member.Utf8Name, out var value) ? (isNullable || member.HasDefault ? null : " is missing")
                 : value.ValueKind == JsonValueKind.Null && isNullable ? null
                 : ProblemIn(value, member.Type, declared);
             if (problem is not null)
@@ -92,6 +104,12 @@ internal static class Completeness
     private static JsonTypeInfo TypeOf(Type part, JsonSerializerOptions options) =>
         options.GetTypeInfo(Nullable.GetUnderlyingType(part) ?? part);
 
+    // A collection with a converter of its own has no element type.
+    private static Element? ElementOf(JsonTypeInfo type) =>
+        (ValueConverters.SortsOrdinally(type.Type) ? type.Type.GenericTypeArguments[^1] : type.ElementType) is { } element
+            ? new Element(TypeOf(element, type.Options), Annotation.OfElements(type.Type, element))
+            : null;
+
     // Members of later versions have a converter that rejects them.
     private static Member[] MembersOf(JsonTypeInfo type) =>
     [
@@ -106,7 +124,12 @@ internal static class Completeness
                 : member.ShouldSerialize is not null)),
     ];
 
+    private sealed record Element(JsonTypeInfo Type, Annotation Declared);
+
     /// <summary>The serializer accepts null for a type parameter. Only the use of its type says whether that is right.</summary>
     private sealed record Member(
-        string Name, JsonTypeInfo Type, Annotation Declared, bool AcceptsNull, bool IsOfGenericType, bool HasDefault);
+        string Name, JsonTypeInfo Type, Annotation Declared, bool AcceptsNull, bool IsOfGenericType, bool HasDefault)
+    {
+        public byte[] Utf8Name { get; } = Encoding.UTF8.GetBytes(Name);
+    }
 }
