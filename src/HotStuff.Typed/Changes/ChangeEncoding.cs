@@ -147,7 +147,7 @@ internal sealed class ChangeEncoding(Declarations declarations)
     {
         using var json = JsonBuffer.Rent();
         format.WriteJson(ref key, json.Writer);
-        return json.ToArray();
+        return json.Written.ToArray();
     }
 
     /// <summary>Encodes a change with the rows that the rules have just committed, and stores its parts.</summary>

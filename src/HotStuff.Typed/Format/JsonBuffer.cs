@@ -6,7 +6,8 @@ namespace HotStuff.Typed;
 /// <summary>A writer of format 2's JSON with its buffer. Each thread reuses them, because a new writer soon allocates 4 KiB.</summary>
 internal sealed class JsonBuffer : IDisposable
 {
-    private const int MaxReusedBytes = 64 * 1024;
+    // Enough for a usual page of rows. Arrays of its size cause full garbage collections.
+    private const int MaxReusedBytes = 512 * 1024;
 
     [ThreadStatic]
     private static JsonBuffer? _idleForRows;
@@ -21,6 +22,16 @@ internal sealed class JsonBuffer : IDisposable
 
     public Utf8JsonWriter Writer { get; }
 
+    /// <summary>Valid until the buffer is disposed.</summary>
+    public ReadOnlySpan<byte> Written
+    {
+        get
+        {
+            Writer.Flush();
+            return _bytes.WrittenSpan;
+        }
+    }
+
     /// <summary>Takes an empty buffer for a row or a response. Calls may be nested, as when a lazy response writes a row.</summary>
     public static JsonBuffer Rent(int maxDepth = TypedJson.MaxRowDepth)
     {
@@ -28,12 +39,6 @@ internal sealed class JsonBuffer : IDisposable
         var buffer = idle ?? new JsonBuffer(maxDepth);
         idle = null;
         return buffer;
-    }
-
-    public byte[] ToArray()
-    {
-        Writer.Flush();
-        return _bytes.WrittenSpan.ToArray();
     }
 
     public void Dispose()

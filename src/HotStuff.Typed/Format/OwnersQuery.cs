@@ -22,7 +22,7 @@ internal static class OwnersQuery
         }
 
         json.Writer.WriteEndArray();
-        return [(byte)AnswerKind.Answer, .. json.ToArray()];
+        return [(byte)AnswerKind.Answer, .. json.Written];
     }
 
     public static ChainOwner[] Read(ReadOnlySpan<byte> answer) => answer is [(byte)AnswerKind.Answer, (byte)'[', ..]

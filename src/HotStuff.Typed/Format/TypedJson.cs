@@ -38,19 +38,26 @@ internal static class TypedJson
 
     private static readonly ConcurrentDictionary<JsonRules, JsonSerializerOptions> ByRules = new();
 
-    private static readonly JsonSerializerOptions Lenient = new(In(Latest)) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip };
+    private static readonly ConcurrentDictionary<JsonRules, JsonSerializerOptions> ReadingByRules = new();
+
+    private static readonly JsonSerializerOptions Lenient =
+        BlankRecords.Use(new(In(Latest)) { UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip });
 
     public static JsonSerializerOptions In(int version) => In(new JsonRules(version));
 
     public static JsonSerializerOptions In(JsonRules rules) => ByRules.GetOrAdd(rules, Create);
 
-    public static byte[] Write(object? value, JsonTypeInfo type, JsonText text, int maxDepth = MaxRowDepth)
+    /// <inheritdoc cref="BlankRecords.Use"/>
+    public static JsonSerializerOptions ForReadingIn(JsonRules rules) => ReadingByRules.GetOrAdd(rules, key => BlankRecords.Use(In(key)));
+
+    public static byte[] Write(
+        object? value, JsonTypeInfo type, JsonText text, int maxDepth = MaxRowDepth, ReadOnlySpan<byte> head = default)
     {
         if (text == JsonText.Escaped)
-            return JsonSerializer.SerializeToUtf8Bytes(value, type);
+            return [.. head, .. JsonSerializer.SerializeToUtf8Bytes(value, type)];
         using var json = JsonBuffer.Rent(maxDepth);
         JsonSerializer.Serialize(json.Writer, value, type);
-        return json.ToArray();
+        return [.. head, .. json.Written];
     }
 
     /// <summary>Makes a web API's options accept the values that replicas accept, and write them in the same form.</summary>

@@ -95,10 +95,11 @@ internal sealed class HandlerRunner(
         }
 
         var json = state.JsonRules;
-        var answer = TypedJson.Write(handler.Invoke(rules, record), handler.JsonIn(json).Answer, state.Format.Text, json.MaxDepth);
-        return handler.IsQuery || answer.Length <= MaxResponseBytes
-            ? [(byte)AnswerKind.Answer, .. answer]
-            : throw new InvalidOperationException($"The answer has {answer.Length} bytes; a command's may have {MaxResponseBytes}.");
+        var answer = TypedJson.Write(
+            handler.Invoke(rules, record), handler.JsonIn(json).Answer, state.Format.Text, json.MaxDepth, head: [(byte)AnswerKind.Answer]);
+        return handler.IsQuery || answer.Length - 1 <= MaxResponseBytes
+            ? answer
+            : throw new InvalidOperationException($"The answer has {answer.Length - 1} bytes; a command's may have {MaxResponseBytes}.");
     }
 }
 

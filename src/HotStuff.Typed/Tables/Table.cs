@@ -3,8 +3,6 @@ using System.Buffers.Binary;
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
-using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 
 namespace HotStuff.Typed;
 
@@ -31,9 +29,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     private readonly byte[] _countKey;
     private readonly StoredIndex[] _indexes;
     private MachineState? _owner;
-    private JsonTypeInfo<TRow>? _json;
-    private StoredType? _stored;
-    private JsonRules _jsonRules;
+    private RowJson<TRow>? _json;
     private int _since;
 
     /// <summary>Declares a table. The name identifies its stored rows, and must never change.</summary>
@@ -85,15 +81,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
 
     private IEnumerable<KeyValuePair<byte[], byte[]>> Entries => Owner.Budget.SpendOn(State.Scan(_prefix, _countKey));
 
-    private JsonTypeInfo<TRow> Json
-    {
-        get
-        {
-            if (Owner.JsonRules is var rules && rules != _jsonRules)
-                (_json, _stored, _jsonRules) = (JsonIn(rules), StoredType.Of(typeof(TRow), rules), rules);
-            return _json!;
-        }
-    }
+    private RowJson<TRow> Json => _json = JsonIn(Owner.JsonRules);
 
     /// <summary>Gets a row, or adds or replaces it.</summary>
     /// <exception cref="KeyNotFoundException">The row to get is absent.</exception>
@@ -105,9 +93,9 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         {
             object? boxed = value;
             var replacements = Utf8TextEncoder.Replacements;
-            var row = TypedJson.Write(boxed, Json, Owner.Format.Text);
+            var row = TypedJson.Write(boxed, Json.Type, Owner.Format.Text);
             Owner.Budget.Spend(row.Length);
-            Owner.Format.CheckWrite(boxed, row, _stored!, hasInvalidText: Utf8TextEncoder.Replacements != replacements);
+            Owner.Format.CheckWrite(boxed, row, Json.Stored, hasInvalidText: Utf8TextEncoder.Replacements != replacements);
             var bytes = BytesOf(key);
             Owner.Format.CheckKey(_name, bytes);
             if (row.Length > Owner.Format.MaxRowBytes)
@@ -191,7 +179,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         ArgumentNullException.ThrowIfNull(visit);
         return new TableMigration(this, (key, json) =>
         {
-            if (ReadableRowOf(json, Json) is TRow row)
+            if (Json.TryRead(json) is TRow row)
                 visit(KeyOf(key), row);
             else if (UnmigratedRows.IsUnreadable(json, row: null))
                 Owner.Format.SkippedRowsOf(Owner.Version)?.Add(key, UnmigratedRows.Read);
@@ -205,9 +193,9 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
 
     void ITable.Attach(MachineState owner, int since) => (_owner, _since) = (owner, since);
 
-    object? ITable.ReadableRowIn(int version, byte[]? json) => ReadableRowOf(json, JsonIn(Owner.JsonRules with { Version = version }));
+    object? ITable.ReadableRowIn(int version, byte[]? json) => JsonIn(Owner.JsonRules with { Version = version }).TryRead(json);
 
-    private static JsonTypeInfo<TRow> JsonIn(JsonRules rules) => (JsonTypeInfo<TRow>)TypedJson.In(rules).GetTypeInfo(typeof(TRow));
+    private RowJson<TRow> JsonIn(JsonRules rules) => _json?.Rules == rules ? _json : RowJson<TRow>.In(rules);
 
     /// <summary>Encodes a key. The span is valid until the next call.</summary>
     private ReadOnlySpan<byte> BytesOf(TKey key)
@@ -237,20 +225,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         return (TKey)_keys.Read(ref rest);
     }
 
-    private TRow RowOf(byte[] json) => JsonSerializer.Deserialize(json, Json)!;
-
-    // A constructor can reject a row of an earlier version or format. No index has such a row, and it must not stop the replicas.
-    private static object? ReadableRowOf(byte[]? json, JsonTypeInfo<TRow> type)
-    {
-        try
-        {
-            return json is null ? null : (object?)JsonSerializer.Deserialize(json, type);
-        }
-        catch (Exception exception) when (!RuleFailures.IsOfMachine(exception))
-        {
-            return null;
-        }
-    }
+    private TRow RowOf(byte[] json) => Json.Read(json);
 
     private KeyValuePair<TKey, TRow> Parse(KeyValuePair<byte[], byte[]> row) => KeyValuePair.Create(KeyOf(row.Key), RowOf(row.Value));
 
@@ -265,7 +240,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
     private List<byte[]> EntriesOf(StoredIndex index, KeyValuePair<byte[], byte[]> stored, TRow row)
     {
         var rules = JsonRulesOf(index);
-        var indexed = rules == Owner.JsonRules ? row : ReadableRowOf(stored.Value, JsonIn(rules));
+        var indexed = rules == Owner.JsonRules ? row : JsonIn(rules).TryRead(stored.Value);
         return index.EntriesOfStored(Owner, indexed, stored.Key.AsSpan(_prefix.Length)) ?? [];
     }
 
@@ -287,9 +262,9 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
             Owner.Budget.Spend();
             if (JsonRulesOf(active[i]) is var rules && rules != read.Rules)
             {
-                var type = rules == Owner.JsonRules ? Json : JsonIn(rules);
+                var type = JsonIn(rules);
                 // The caller's object may differ from the row that a later write reads back, for example in a member of a later version.
-                read = (rules, ReadableRowOf(stored, type), json is null ? null : (object?)JsonSerializer.Deserialize(json, type));
+                read = (rules, type.TryRead(stored), json is null ? null : (object?)type.Read(json));
             }
 
             updates[i] = active[i].Plan(Owner, key[_prefix.Length..], read.Before, read.After);
