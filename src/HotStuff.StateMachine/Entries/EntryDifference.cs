@@ -77,7 +77,9 @@ internal sealed class EntryDifference : IEntries
         _store.Stored = Wrapped;
     }
 
-    public IEntryCursor OpenCursor() => Wrapped.OpenCursor();
+    public EntryCursor OpenCursor() => Wrapped.OpenCursor();
+
+    public EntryCursor OpenPass() => Wrapped.OpenPass();
 
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value) => Wrapped.TryGet(key, out value);
 

@@ -89,10 +89,10 @@ internal sealed class EntryTable
     }
 
     /// <summary>Opens a cursor over the entries and the tombstones. Each cursor needs a new seek after each change.</summary>
-    public IEntryCursor OpenCursor() => new MergedCursor(_live.OpenCursor(), _removals.OpenCursor());
+    public EntryCursor OpenCursor() => new MergedCursor(_live.OpenCursor(), _removals.OpenCursor());
 
     /// <summary>Opens a cursor over the entries alone.</summary>
-    public IEntryCursor OpenLiveCursor() => _live.OpenCursor();
+    public EntryCursor OpenLiveCursor() => _live.OpenCursor();
 
     /// <inheritdoc cref="OrderedIds.From"/>
     public ReadOnlySpan<int> IdsFrom(ReadOnlySpan<byte> key, out byte[]? next) => _live.From(key, out next);
@@ -102,7 +102,7 @@ internal sealed class EntryTable
     /// <param name="hidden">
     /// Caches the ranges in which this table hides all of them. It stays valid while they are unchanged and no key leaves this table.
     /// </param>
-    public IEntryCursor OpenCursorOver(IEntryCursor below, EmptyRanges hidden) =>
+    public EntryCursor OpenCursorOver(EntryCursor below, EmptyRanges hidden) =>
         new MergedCursor(OpenLiveCursor(), new SkippingCursor(below, hidden, this));
 
     // The runtime's random seed prevents deliberate collisions. Nothing depends on the order of the slots.

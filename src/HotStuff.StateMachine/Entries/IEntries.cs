@@ -1,59 +1,15 @@
 namespace HotStuff.StateMachine;
 
-/// <summary>A cursor over entries in key order. The first call must be a seek. Spans are valid until the cursor moves.</summary>
-internal interface IEntryCursor : IDisposable
-{
-    /// <summary>False after the last entry.</summary>
-    bool IsValid { get; }
-
-    ReadOnlySpan<byte> Key { get; }
-
-    ReadOnlySpan<byte> Value { get; }
-
-    /// <summary>Whether the current entry is a tombstone. Only overlays return tombstones.</summary>
-    bool IsRemoval => false;
-
-    /// <summary>How many tombstones the last move stepped over inside a database.</summary>
-    long Skipped => 0;
-
-    /// <summary>
-    /// Moves to the first entry at or above the key. Until the next seek, the cursor ends before <paramref name="limit"/>, and does not
-    /// step over the deleted keys beyond it. The caller must not modify the limit.
-    /// </summary>
-    void Seek(ReadOnlySpan<byte> key, byte[]? limit = null);
-
-    /// <summary>
-    /// Moves to the last entry below the key. Until the next seek, the cursor moves down, ends after <paramref name="lowest"/>, and does
-    /// not step over the deleted keys beyond it. The caller must not modify that bound.
-    /// </summary>
-    void SeekDown(ReadOnlySpan<byte> key, byte[] lowest);
-
-    /// <summary>Moves in the direction of the last seek.</summary>
-    void Next();
-}
-
-internal static class EntryCursors
-{
-    /// <summary>Counts the entries and closes the cursor.</summary>
-    public static long CountAll(this IEntryCursor cursor)
-    {
-        using (cursor)
-        {
-            var count = 0L;
-            for (cursor.Seek([]); cursor.IsValid; cursor.Next())
-                count++;
-            return count;
-        }
-    }
-}
-
 /// <summary>Entries that a snapshot reads in order.</summary>
 internal interface IEntrySource
 {
     /// <summary>Number of entries. On disk, counting them takes a full scan.</summary>
     long Count { get; }
 
-    IEntryCursor OpenCursor();
+    EntryCursor OpenCursor();
+
+    /// <summary>Opens a cursor for entries that are not read again, and so should not fill a cache.</summary>
+    EntryCursor OpenPass() => OpenCursor();
 }
 
 /// <summary>The entries of a state, in memory or on disk. Not thread-safe.</summary>
@@ -69,9 +25,6 @@ internal interface IEntries : IEntrySource
 
     void Delete(ReadOnlySpan<byte> key);
 
-    /// <summary>Opens a cursor for entries that are not read again, and so should not fill a cache.</summary>
-    IEntryCursor OpenPass() => OpenCursor();
-
     /// <summary>Throws the exception of an earlier failed read, which the state machine may have caught.</summary>
     void ThrowIfFailed()
     {
@@ -81,21 +34,21 @@ internal interface IEntries : IEntrySource
 /// <summary>
 /// Merges an overlay with the underlying entries: the overlay takes precedence, and its tombstones hide keys. Disposes both cursors.
 /// </summary>
-internal sealed class MergedCursor(IEntryCursor overlay, IEntryCursor below) : IEntryCursor
+internal sealed class MergedCursor(EntryCursor overlay, EntryCursor below) : EntryCursor
 {
-    private IEntryCursor _current = null!;
+    private EntryCursor _current = null!;
     private bool _hidesBelow;
     private int _direction;
 
-    public bool IsValid => _current.IsValid;
+    public override bool IsValid => _current.IsValid;
 
-    public ReadOnlySpan<byte> Key => _current.Key;
+    public override ReadOnlySpan<byte> Key => _current.Key;
 
-    public ReadOnlySpan<byte> Value => _current.Value;
+    public override ReadOnlySpan<byte> Value => _current.Value;
 
-    public bool IsRemoval => _current.IsRemoval;
+    public override bool IsRemoval => _current.IsRemoval;
 
-    public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
+    public override void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
     {
         _direction = 1;
         overlay.Seek(key, limit);
@@ -103,7 +56,7 @@ internal sealed class MergedCursor(IEntryCursor overlay, IEntryCursor below) : I
         Settle();
     }
 
-    public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
+    public override void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
     {
         _direction = -1;
         overlay.SeekDown(key, lowest);
@@ -111,13 +64,13 @@ internal sealed class MergedCursor(IEntryCursor overlay, IEntryCursor below) : I
         Settle();
     }
 
-    public void Next()
+    public override void Next()
     {
         Step();
         Settle();
     }
 
-    public void Dispose()
+    public override void Dispose()
     {
         overlay.Dispose();
         below.Dispose();

@@ -17,5 +17,5 @@ internal sealed class LayeredEntries(EntryTable changes, IEntries below) : IEntr
 
     public void Delete(ReadOnlySpan<byte> key) => changes.PutRemoval(key);
 
-    public IEntryCursor OpenCursor() => changes.OpenCursorOver(below.OpenCursor(), new EmptyRanges());
+    public EntryCursor OpenCursor() => changes.OpenCursorOver(below.OpenCursor(), new EmptyRanges());
 }

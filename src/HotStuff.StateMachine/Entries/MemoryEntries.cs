@@ -37,7 +37,7 @@ internal sealed class MemoryEntries(EntryTable table) : IEntries
         table.Remove(key);
     }
 
-    public IEntryCursor OpenCursor() => table.OpenLiveCursor();
+    public EntryCursor OpenCursor() => table.OpenLiveCursor();
 
     public FrozenEntries Freeze()
     {
@@ -63,7 +63,7 @@ internal sealed class FrozenEntries(MemoryEntries now, Func<FrozenEntries, bool>
     /// <summary>The first key that is still to be read.</summary>
     public byte[] Unread { get; set; } = [];
 
-    public IEntryCursor OpenCursor() => new MergedCursor(_before.OpenCursor(), now.OpenCursor());
+    public EntryCursor OpenCursor() => new MergedCursor(_before.OpenCursor(), now.OpenCursor());
 
     /// <summary>Saves an entry before it changes, unless already read or saved.</summary>
     public void Save(ReadOnlySpan<byte> key)

@@ -17,7 +17,7 @@ internal sealed class OrderedIds(EntryTable table)
 
     public bool IsEmpty => _leaves.Count == 0;
 
-    public IEntryCursor OpenCursor() => new Cursor(this);
+    public EntryCursor OpenCursor() => new Cursor(this);
 
     /// <summary>Some ids in key order, valid until the next change.</summary>
     /// <param name="key">The lowest key to include.</param>
@@ -121,7 +121,7 @@ internal sealed class OrderedIds(EntryTable table)
         public int CompareTo(Leaf? other) => _key.SequenceCompareTo(other!.Lowest);
     }
 
-    private sealed class Cursor(OrderedIds order) : IEntryCursor
+    private sealed class Cursor(OrderedIds order) : EntryCursor
     {
         private int _leaf = int.MaxValue;
         private int _index;
@@ -130,17 +130,17 @@ internal sealed class OrderedIds(EntryTable table)
         // Null unless the cursor moves down.
         private byte[]? _lowest;
 
-        public bool IsValid => _leaf < order._leaves.Count;
+        public override bool IsValid => _leaf < order._leaves.Count;
 
-        public ReadOnlySpan<byte> Key => order._table[Id].Key;
+        public override ReadOnlySpan<byte> Key => order._table[Id].Key;
 
-        public ReadOnlySpan<byte> Value => order._table[Id].Value;
+        public override ReadOnlySpan<byte> Value => order._table[Id].Value;
 
-        public bool IsRemoval => order._table[Id].IsRemoval;
+        public override bool IsRemoval => order._table[Id].IsRemoval;
 
         private int Id => order._leaves[_leaf].Ids[_index];
 
-        public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
+        public override void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
         {
             _limit = limit;
             _lowest = null;
@@ -149,7 +149,7 @@ internal sealed class OrderedIds(EntryTable table)
                 MoveTo(CountBelow(key));
         }
 
-        public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
+        public override void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
         {
             _lowest = lowest;
             _leaf = order.LeafOf(key);
@@ -157,7 +157,7 @@ internal sealed class OrderedIds(EntryTable table)
                 MoveDownTo(CountBelow(key) - 1);
         }
 
-        public void Next()
+        public override void Next()
         {
             if (_lowest is null)
                 MoveTo(_index + 1);
@@ -165,7 +165,7 @@ internal sealed class OrderedIds(EntryTable table)
                 MoveDownTo(_index - 1);
         }
 
-        public void Dispose()
+        public override void Dispose()
         {
         }
 

@@ -7,7 +7,7 @@ namespace HotStuff.StateMachine;
 /// <param name="below">The entries. This cursor disposes it.</param>
 /// <param name="ranges">Ranges in which each key of <paramref name="below"/> is deleted, or replaced by an overlay.</param>
 /// <param name="overlay">A table whose tombstones hide keys of <paramref name="below"/>, or null.</param>
-internal sealed class SkippingCursor(IEntryCursor below, EmptyRanges ranges, EntryTable? overlay) : IEntryCursor
+internal sealed class SkippingCursor(EntryCursor below, EmptyRanges ranges, EntryTable? overlay) : EntryCursor
 {
     /// <summary>A move that takes this many steps is worth a range.</summary>
     public const int MinSteps = 64;
@@ -24,13 +24,13 @@ internal sealed class SkippingCursor(IEntryCursor below, EmptyRanges ranges, Ent
     // The next range before the limit. The cursor below stops when it reaches this range.
     private EmptyRanges.KeyRange? _ahead;
 
-    public bool IsValid => below.IsValid;
+    public override bool IsValid => below.IsValid;
 
-    public ReadOnlySpan<byte> Key => below.Key;
+    public override ReadOnlySpan<byte> Key => below.Key;
 
-    public ReadOnlySpan<byte> Value => below.Value;
+    public override ReadOnlySpan<byte> Value => below.Value;
 
-    public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
+    public override void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
     {
         _isDescending = false;
         _limit = limit;
@@ -38,7 +38,7 @@ internal sealed class SkippingCursor(IEntryCursor below, EmptyRanges ranges, Ent
         Settle(key);
     }
 
-    public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
+    public override void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
     {
         _isDescending = true;
         _limit = lowest;
@@ -46,14 +46,14 @@ internal sealed class SkippingCursor(IEntryCursor below, EmptyRanges ranges, Ent
         Settle(key);
     }
 
-    public void Next()
+    public override void Next()
     {
         _passed.Pass(Key, _isDescending);
         below.Next();
         Settle(_passed.Bound);
     }
 
-    public void Dispose() => below.Dispose();
+    public override void Dispose() => below.Dispose();
 
     private void SkipUp(ReadOnlySpan<byte> key)
     {

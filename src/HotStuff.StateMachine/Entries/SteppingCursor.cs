@@ -5,38 +5,38 @@ namespace HotStuff.StateMachine;
 /// its writes needs. In a database, a seek costs more than the write.
 /// </summary>
 /// <param name="entries">Entries that do not change while this cursor is open. This cursor disposes it.</param>
-internal sealed class SteppingCursor(IEntryCursor entries) : IEntryCursor
+internal sealed class SteppingCursor(EntryCursor entries) : EntryCursor
 {
     // A seek to this bound would find the current entry.
     private readonly ScanPosition _passed = new();
     private bool? _isDescending;
     private byte[]? _end;
 
-    public bool IsValid => entries.IsValid;
+    public override bool IsValid => entries.IsValid;
 
-    public ReadOnlySpan<byte> Key => entries.Key;
+    public override ReadOnlySpan<byte> Key => entries.Key;
 
-    public ReadOnlySpan<byte> Value => entries.Value;
+    public override ReadOnlySpan<byte> Value => entries.Value;
 
-    public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
+    public override void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
     {
         if (!TryStep(key, limit, isDescending: false))
             entries.Seek(key, limit);
     }
 
-    public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
+    public override void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
     {
         if (!TryStep(key, lowest, isDescending: true))
             entries.SeekDown(key, lowest);
     }
 
-    public void Next()
+    public override void Next()
     {
         _passed.Pass(Key, _isDescending == true);
         entries.Next();
     }
 
-    public void Dispose() => entries.Dispose();
+    public override void Dispose() => entries.Dispose();
 
     private bool TryStep(ReadOnlySpan<byte> key, byte[]? end, bool isDescending)
     {

@@ -21,29 +21,30 @@ internal sealed class VisibleEntries(IEntries stored, PayerTrailer trailer) : IE
 
     public void Delete(ReadOnlySpan<byte> key) => stored.Delete(key);
 
-    public IEntryCursor OpenCursor() => new Cursor(stored.OpenCursor(), trailer);
+    public EntryCursor OpenCursor() => new Cursor(stored.OpenCursor(), trailer);
 
-    public IEntryCursor OpenPass() => new Cursor(stored.OpenPass(), trailer);
+    public EntryCursor OpenPass() => new Cursor(stored.OpenPass(), trailer);
 
     public void ThrowIfFailed() => stored.ThrowIfFailed();
 
-    private sealed class Cursor(IEntryCursor stored, PayerTrailer trailer) : IEntryCursor
+    private sealed class Cursor(EntryCursor stored, PayerTrailer trailer) : EntryCursor
     {
-        public bool IsValid => stored.IsValid;
+        public override bool IsValid => stored.IsValid;
 
-        public ReadOnlySpan<byte> Key => stored.Key;
+        public override ReadOnlySpan<byte> Key => stored.Key;
 
-        public ReadOnlySpan<byte> Value => trailer.ValueOf(stored.Value);
+        public override ReadOnlySpan<byte> Value => trailer.ValueOf(stored.Value);
 
-        public long Skipped => stored.Skipped;
+        public override long Skipped => stored.Skipped;
 
-        public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null) => stored.Seek(key.IsEmpty ? FirstKey : key, limit);
+        public override void Seek(ReadOnlySpan<byte> key, byte[]? limit = null) => stored.Seek(key.IsEmpty ? FirstKey : key, limit);
 
-        public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest) => stored.SeekDown(key, lowest.Length == 0 ? FirstKey : lowest);
+        public override void SeekDown(ReadOnlySpan<byte> key, byte[] lowest) =>
+            stored.SeekDown(key, lowest.Length == 0 ? FirstKey : lowest);
 
-        public void Next() => stored.Next();
+        public override void Next() => stored.Next();
 
-        public void Dispose() => stored.Dispose();
+        public override void Dispose() => stored.Dispose();
     }
 }
 

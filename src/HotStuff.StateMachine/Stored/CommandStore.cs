@@ -51,7 +51,7 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
         : throw new InvalidOperationException("Another command or query is using the state.");
 
     /// <summary>Opens a cursor over the command's writes and removals; null if there are none.</summary>
-    public IEntryCursor? OpenChanges() => _changes?.OpenCursor();
+    public EntryCursor? OpenChanges() => _changes?.OpenCursor();
 
     /// <summary>Adds the command's writes and removals to a <see cref="Checksum"/>, in the order of their keys.</summary>
     /// <remarks>Those that change nothing are left out, because a correct program may skip them.</remarks>
@@ -173,7 +173,7 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
         _changes = null;
     }
 
-    private IEntryCursor OpenCursor() =>
+    private EntryCursor OpenCursor() =>
         _changes is null ? Entries.OpenCursor() : _changes.OpenCursorOver(new SteppingCursor(Entries.OpenCursor()), new EmptyRanges());
 
     private void Remember(ReadOnlySpan<byte> key) => _overwritten?.Push(Changes.TryFind(key, out var change)

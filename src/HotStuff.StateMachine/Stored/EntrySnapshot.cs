@@ -14,7 +14,7 @@ internal sealed class EntrySnapshot(IEntrySource entries, ISnapshotFormat format
             return false;
         if (_unread is null)
             format.WriteStart(() => entries.Count, destination);
-        using var cursor = entries.OpenCursor();
+        using var cursor = entries.OpenPass();
         var left = (long)bytes;
         for (cursor.Seek(_unread); cursor.IsValid && (left > 0 || left == bytes); cursor.Next())
         {

@@ -28,7 +28,7 @@ internal sealed class Scans
         _loans.Clear();
     }
 
-    public IEnumerable<KeyValuePair<byte[], byte[]>> Enumerate(Func<IEntryCursor> open, byte[] first, byte[]? limit, bool isDescending)
+    public IEnumerable<KeyValuePair<byte[], byte[]>> Enumerate(Func<EntryCursor> open, byte[] first, byte[]? limit, bool isDescending)
     {
         var (scan, writes, passed) = (++_scans, _writes, new ScanPosition());
         passed.Set(isDescending ? limit : first);
@@ -62,7 +62,7 @@ internal sealed class Scans
         }
     }
 
-    private Loan Lend(Func<IEntryCursor> open, long scan)
+    private Loan Lend(Func<EntryCursor> open, long scan)
     {
         var loan = _loans.Find(one => one.Scan is null);
         if (loan is null && _loans.Count < MaxCursors)
@@ -72,9 +72,9 @@ internal sealed class Scans
         return loan;
     }
 
-    private sealed class Loan(IEntryCursor cursor)
+    private sealed class Loan(EntryCursor cursor)
     {
-        public IEntryCursor Cursor => cursor;
+        public EntryCursor Cursor => cursor;
 
         /// <summary>The number of the scan that has the cursor; null if it is free.</summary>
         public long? Scan { get; set; }

@@ -35,41 +35,41 @@ internal sealed class CopiedEntries(IEntryDatabase copy, CheckpointPace pace, Ca
 {
     public long Count => OpenCursor().CountAll();
 
-    public IEntryCursor OpenCursor() => new Paced(copy.OpenPass(cancellation), pace);
+    public EntryCursor OpenCursor() => new Paced(copy.OpenPass(cancellation), pace);
 
-    private sealed class Paced(IEntryCursor cursor, CheckpointPace pace) : IEntryCursor
+    private sealed class Paced(EntryCursor cursor, CheckpointPace pace) : EntryCursor
     {
         // Reading the clock for each entry would slow a pass down.
         private const int EntriesInStep = 64;
 
         private uint _entries;
 
-        public bool IsValid => cursor.IsValid;
+        public override bool IsValid => cursor.IsValid;
 
-        public ReadOnlySpan<byte> Key => cursor.Key;
+        public override ReadOnlySpan<byte> Key => cursor.Key;
 
-        public ReadOnlySpan<byte> Value => cursor.Value;
+        public override ReadOnlySpan<byte> Value => cursor.Value;
 
-        public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
+        public override void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
         {
             pace.Step();
             cursor.Seek(key, limit);
         }
 
-        public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
+        public override void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
         {
             pace.Step();
             cursor.SeekDown(key, lowest);
         }
 
-        public void Next()
+        public override void Next()
         {
             if (++_entries % EntriesInStep == 0)
                 pace.Step();
             cursor.Next();
         }
 
-        public void Dispose() => cursor.Dispose();
+        public override void Dispose() => cursor.Dispose();
     }
 }
 

@@ -22,7 +22,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
 
     public IEntryDatabase Database => database;
 
-    public long Count => OpenCursor().CountAll();
+    public long Count => OpenPass().CountAll();
 
     public long ChangedBytes => _open.Changes.Bytes;
 
@@ -65,10 +65,10 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
 
     public void Delete(ReadOnlySpan<byte> key) => _open.Changes.PutRemoval(key);
 
-    public IEntryCursor OpenCursor() => Overlaid(new WatchedCursor(database.OpenCursor(), this, countsEntries: false));
+    public EntryCursor OpenCursor() => Overlaid(new WatchedCursor(database.OpenCursor(), this, countsEntries: false));
 
     // A pass takes the place of one lookup per command. Counting its entries keeps the replay short on a chain that reads nothing else.
-    public IEntryCursor OpenPass() => Overlaid(new WatchedCursor(database.OpenPass(CancellationToken.None), this, countsEntries: true));
+    public EntryCursor OpenPass() => Overlaid(new WatchedCursor(database.OpenPass(CancellationToken.None), this, countsEntries: true));
 
     /// <summary>From now on, lookups of absent keys build a <see cref="KeyFilter"/>, with memory from the disk's cache.</summary>
     public void UseFilter(IStateDisk disk) => _filter ??= new KeyFilter(database, Overlays(), disk.TryReserveCache);
@@ -94,9 +94,9 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
         }
     }
 
-    private IEntryCursor Overlaid(IEntryCursor written)
+    private EntryCursor Overlaid(EntryCursor written)
     {
-        IEntryCursor cursor = new SkippingCursor(written, _deleted, overlay: null);
+        EntryCursor cursor = new SkippingCursor(written, _deleted, overlay: null);
         foreach (var overlay in _frozen)
             cursor = overlay.OpenCursorOver(cursor);
         return _open.OpenCursorOver(cursor);
@@ -115,7 +115,7 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
         failed(exception);
     }
 
-    private sealed class WatchedCursor(IEntryCursor cursor, OverlayEntries owner, bool countsEntries) : IEntryCursor
+    private sealed class WatchedCursor(EntryCursor cursor, OverlayEntries owner, bool countsEntries) : EntryCursor
     {
         private enum Step
         {
@@ -124,21 +124,21 @@ internal sealed class OverlayEntries(IEntryDatabase database, Action<Exception> 
             Next,
         }
 
-        public bool IsValid => cursor.IsValid;
+        public override bool IsValid => cursor.IsValid;
 
-        public ReadOnlySpan<byte> Key => cursor.Key;
+        public override ReadOnlySpan<byte> Key => cursor.Key;
 
-        public ReadOnlySpan<byte> Value => cursor.Value;
+        public override ReadOnlySpan<byte> Value => cursor.Value;
 
-        public long Skipped => cursor.Skipped;
+        public override long Skipped => cursor.Skipped;
 
-        public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null) => Move(Step.Seek, key, limit);
+        public override void Seek(ReadOnlySpan<byte> key, byte[]? limit = null) => Move(Step.Seek, key, limit);
 
-        public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest) => Move(Step.SeekDown, key, lowest);
+        public override void SeekDown(ReadOnlySpan<byte> key, byte[] lowest) => Move(Step.SeekDown, key, lowest);
 
-        public void Next() => Move(Step.Next, [], bound: null);
+        public override void Next() => Move(Step.Next, [], bound: null);
 
-        public void Dispose()
+        public override void Dispose()
         {
             owner._recent.Scanning = null;
             cursor.Dispose();
@@ -178,7 +178,7 @@ internal sealed class Overlay : IFrozenChanges
     public bool IsWritten => _isWritten;
 
     /// <summary>Applies the changes to a cursor over the earlier state. Only the executor's thread may call it.</summary>
-    public IEntryCursor OpenCursorOver(IEntryCursor below) => Changes.OpenCursorOver(below, _hidden);
+    public EntryCursor OpenCursorOver(EntryCursor below) => Changes.OpenCursorOver(below, _hidden);
 
     public void WriteTo(IEntryBatch batch)
     {

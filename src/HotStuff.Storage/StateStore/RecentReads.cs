@@ -31,7 +31,7 @@ internal sealed class RecentReads(IEntryDatabase database)
     public long MissesInARow { get; private set; }
 
     /// <summary>The database's cursor that has moved last. A loop that writes reads the row at which it stands.</summary>
-    public IEntryCursor? Scanning { get; set; }
+    public EntryCursor? Scanning { get; set; }
 
     /// <summary>The value is valid until the next call.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, KeyFilter? filter, out ReadOnlySpan<byte> value)

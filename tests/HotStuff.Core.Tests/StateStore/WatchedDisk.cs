@@ -59,9 +59,9 @@ internal sealed class WatchedDisk(IStateDisk disk) : IStateDisk
 
         public byte[]? ReadProgress() => database.ReadProgress();
 
-        public IEntryCursor OpenCursor() => new Cursor(database.OpenCursor(), () => disk.Reads(ownName));
+        public EntryCursor OpenCursor() => new Cursor(database.OpenCursor(), () => disk.Reads(ownName));
 
-        public IEntryCursor OpenPass(CancellationToken cancellation) =>
+        public EntryCursor OpenPass(CancellationToken cancellation) =>
             new Cursor(database.OpenPass(cancellation), () => disk.Reads(ownName));
 
         public IEntryBatch Begin(IEnumerable<ReadOnlyMemory<byte>> progress) => new Batch(disk, database.Begin(progress));
@@ -84,34 +84,34 @@ internal sealed class WatchedDisk(IStateDisk disk) : IStateDisk
         public void Dispose() => batch.Dispose();
     }
 
-    private sealed class Cursor(IEntryCursor cursor, Action read) : IEntryCursor
+    private sealed class Cursor(EntryCursor cursor, Action read) : EntryCursor
     {
-        public bool IsValid => cursor.IsValid;
+        public override bool IsValid => cursor.IsValid;
 
-        public ReadOnlySpan<byte> Key => cursor.Key;
+        public override ReadOnlySpan<byte> Key => cursor.Key;
 
-        public ReadOnlySpan<byte> Value => cursor.Value;
+        public override ReadOnlySpan<byte> Value => cursor.Value;
 
-        public long Skipped => cursor.Skipped;
+        public override long Skipped => cursor.Skipped;
 
-        public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
+        public override void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
         {
             read();
             cursor.Seek(key, limit);
         }
 
-        public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
+        public override void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
         {
             read();
             cursor.SeekDown(key, lowest);
         }
 
-        public void Next()
+        public override void Next()
         {
             read();
             cursor.Next();
         }
 
-        public void Dispose() => cursor.Dispose();
+        public override void Dispose() => cursor.Dispose();
     }
 }

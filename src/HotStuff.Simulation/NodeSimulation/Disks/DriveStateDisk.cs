@@ -61,9 +61,9 @@ internal sealed class DriveStateDisk(Drive drive, SimulatedProcess process) : IS
 
         public byte[]? ReadProgress() => Readable().ReadProgress();
 
-        public IEntryCursor OpenCursor() => OpenPass(CancellationToken.None);
+        public EntryCursor OpenCursor() => OpenPass(CancellationToken.None);
 
-        public IEntryCursor OpenPass(CancellationToken cancellation) => new Cursor(this, inner.OpenPass(cancellation));
+        public EntryCursor OpenPass(CancellationToken cancellation) => new Cursor(this, inner.OpenPass(cancellation));
 
         public IEntryBatch Begin(IEnumerable<ReadOnlyMemory<byte>> progress)
         {
@@ -90,33 +90,33 @@ internal sealed class DriveStateDisk(Drive drive, SimulatedProcess process) : IS
             : inner;
 
         /// <summary>Like RocksDB's, a cursor reads nothing until it moves.</summary>
-        private sealed class Cursor(Database database, IEntryCursor cursor) : IEntryCursor
+        private sealed class Cursor(Database database, EntryCursor cursor) : EntryCursor
         {
-            public bool IsValid => cursor.IsValid;
+            public override bool IsValid => cursor.IsValid;
 
-            public ReadOnlySpan<byte> Key => cursor.Key;
+            public override ReadOnlySpan<byte> Key => cursor.Key;
 
-            public ReadOnlySpan<byte> Value => cursor.Value;
+            public override ReadOnlySpan<byte> Value => cursor.Value;
 
-            public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
+            public override void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
             {
                 database.Readable();
                 cursor.Seek(key, limit);
             }
 
-            public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
+            public override void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
             {
                 database.Readable();
                 cursor.SeekDown(key, lowest);
             }
 
-            public void Next()
+            public override void Next()
             {
                 database.Readable();
                 cursor.Next();
             }
 
-            public void Dispose() => cursor.Dispose();
+            public override void Dispose() => cursor.Dispose();
         }
     }
 }

@@ -47,7 +47,7 @@ internal interface IEntryDatabase : IEntrySource, IDisposable
     byte[]? ReadProgress();
 
     /// <summary>Opens a cursor for a single scan. It does not fill the cache, which is left to commands.</summary>
-    IEntryCursor OpenPass(CancellationToken cancellation);
+    EntryCursor OpenPass(CancellationToken cancellation);
 
     /// <summary>Begins a write batch, which includes the state's progress record unless that is empty.</summary>
     /// <param name="progress">The parts of the record. Each is valid until the next one is taken.</param>

@@ -82,9 +82,9 @@ internal sealed class MemoryDisk : IStateDisk
 
         public byte[]? ReadProgress() => _contents.Progress;
 
-        public IEntryCursor OpenCursor() => OpenPass(CancellationToken.None);
+        public EntryCursor OpenCursor() => OpenPass(CancellationToken.None);
 
-        public IEntryCursor OpenPass(CancellationToken cancellation) => new Cursor(_contents.Entries, cancellation);
+        public EntryCursor OpenPass(CancellationToken cancellation) => new Cursor(_contents.Entries, cancellation);
 
         public IEntryBatch Begin(IEnumerable<ReadOnlyMemory<byte>> progress)
         {
@@ -119,7 +119,7 @@ internal sealed class MemoryDisk : IStateDisk
         }
     }
 
-    private sealed class Cursor(ImmutableSortedSet<Entry> entries, CancellationToken cancellation) : IEntryCursor
+    private sealed class Cursor(ImmutableSortedSet<Entry> entries, CancellationToken cancellation) : EntryCursor
     {
         private int _index;
         private Entry? _entry;
@@ -128,29 +128,29 @@ internal sealed class MemoryDisk : IStateDisk
         // Null unless the cursor moves down.
         private byte[]? _lowest;
 
-        public bool IsValid => _entry is not null;
+        public override bool IsValid => _entry is not null;
 
-        public ReadOnlySpan<byte> Key => _entry!.Key;
+        public override ReadOnlySpan<byte> Key => _entry!.Key;
 
-        public ReadOnlySpan<byte> Value => _entry!.Value;
+        public override ReadOnlySpan<byte> Value => _entry!.Value;
 
-        public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
+        public override void Seek(ReadOnlySpan<byte> key, byte[]? limit = null)
         {
             _limit = limit;
             _lowest = null;
             MoveTo(CountBelow(entries, key));
         }
 
-        public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
+        public override void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
         {
             _limit = null;
             _lowest = lowest;
             MoveTo(CountBelow(entries, key) - 1);
         }
 
-        public void Next() => MoveTo(_lowest is null ? _index + 1 : _index - 1);
+        public override void Next() => MoveTo(_lowest is null ? _index + 1 : _index - 1);
 
-        public void Dispose()
+        public override void Dispose()
         {
         }
 

@@ -92,9 +92,9 @@ internal sealed class RocksEntries(RocksDisk disk, string name, NativeDatabase d
         return progress;
     }
 
-    public IEntryCursor OpenCursor() => new Cursor(this, isPass: false, CancellationToken.None);
+    public EntryCursor OpenCursor() => new Cursor(this, isPass: false, CancellationToken.None);
 
-    public IEntryCursor OpenPass(CancellationToken cancellation) => new Cursor(this, isPass: true, cancellation);
+    public EntryCursor OpenPass(CancellationToken cancellation) => new Cursor(this, isPass: true, cancellation);
 
     public IEntryBatch Begin(IEnumerable<ReadOnlyMemory<byte>> progress)
     {
@@ -149,27 +149,28 @@ internal sealed class RocksEntries(RocksDisk disk, string name, NativeDatabase d
         }
     }
 
-    private sealed class Cursor(RocksEntries owner, bool isPass, CancellationToken cancellation) : IEntryCursor
+    private sealed class Cursor(RocksEntries owner, bool isPass, CancellationToken cancellation) : EntryCursor
     {
         private RocksIterator? _iterator;
         private byte[]? _limit;
         private bool _isDescending;
         private bool _isDisposed;
+        private long _skipped;
 
-        public bool IsValid => _iterator is { IsValid: true };
+        public override bool IsValid => _iterator is { IsValid: true };
 
-        public ReadOnlySpan<byte> Key => IsValid ? _iterator!.Key[1..] : [];
+        public override ReadOnlySpan<byte> Key => IsValid ? _iterator!.Key[1..] : [];
 
-        public ReadOnlySpan<byte> Value => IsValid ? _iterator!.Value : [];
+        public override ReadOnlySpan<byte> Value => IsValid ? _iterator!.Value : [];
 
-        public long Skipped { get; private set; }
+        public override long Skipped => _skipped;
 
         // Counting slows RocksDB down, and a single pass has no use for the count.
         private long Tombstones => isPass ? 0 : TombstoneCounter.OfThread;
 
-        public void Seek(ReadOnlySpan<byte> key, byte[]? limit = null) => Seek(key, limit, isDescending: false);
+        public override void Seek(ReadOnlySpan<byte> key, byte[]? limit = null) => Seek(key, limit, isDescending: false);
 
-        public void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
+        public override void SeekDown(ReadOnlySpan<byte> key, byte[] lowest)
         {
             Seek(key, lowest, isDescending: true);
             // RocksDB stops at the key itself if it exists.
@@ -177,13 +178,13 @@ internal sealed class RocksEntries(RocksDisk disk, string name, NativeDatabase d
                 Next();
         }
 
-        public void Next()
+        public override void Next()
         {
             if (IsValid)
                 Move(to: []);
         }
 
-        public void Dispose()
+        public override void Dispose()
         {
             _iterator?.Dispose();
             _isDisposed = true;
@@ -222,7 +223,7 @@ internal sealed class RocksEntries(RocksDisk disk, string name, NativeDatabase d
                 throw owner._disk.Failure(e, isRead: true);
             }
 
-            Skipped = Tombstones - before;
+            _skipped = Tombstones - before;
             cancellation.ThrowIfCancellationRequested();
         }
     }

@@ -103,7 +103,7 @@ internal sealed class KeyFilter(IEntryDatabase database, IEnumerable<EntryTable>
         _bytes += filter.Bytes;
     }
 
-    private void Scan(IEntryCursor cursor, PrefixRange range)
+    private void Scan(EntryCursor cursor, PrefixRange range)
     {
         using var entry = cursor;
         var bytes = 0L;

@@ -29,7 +29,7 @@ internal sealed class MirroredEntries : IStoredEntries
 
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlySpan<byte> value) => _memory.TryGet(key, out value);
 
-    public IEntryCursor OpenCursor() => _memory.OpenCursor();
+    public EntryCursor OpenCursor() => _memory.OpenCursor();
 
     public void Put(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {

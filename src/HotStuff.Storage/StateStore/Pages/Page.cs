@@ -47,7 +47,7 @@ internal sealed record Page(byte[] Start, int Bits, int Length, Digest Digest)
     /// <summary>
     /// Appends entries from the cursor's position, until at least the given number of bytes is written or the entries end.
     /// </summary>
-    public static void ReadEntries(IEntryCursor cursor, long bytes, IBufferWriter<byte> destination)
+    public static void ReadEntries(EntryCursor cursor, long bytes, IBufferWriter<byte> destination)
     {
         for (; bytes > 0 && cursor.IsValid; cursor.Next())
         {
@@ -93,7 +93,7 @@ internal sealed record Page(byte[] Start, int Bits, int Length, Digest Digest)
 /// </summary>
 internal sealed class PageFinder(IEntryDatabase database) : IDisposable
 {
-    private readonly IEntryCursor _cursor = database.OpenPass(CancellationToken.None);
+    private readonly EntryCursor _cursor = database.OpenPass(CancellationToken.None);
     private readonly ArrayBufferWriter<byte> _entries = new();
     private bool _isInPlace;
 

@@ -8,7 +8,7 @@ namespace HotStuff.StateStore;
 internal sealed class PageIndexSnapshot : IStateSnapshot
 {
     private readonly IEntrySource _entries;
-    private readonly IEntryCursor _cursor;
+    private readonly EntryCursor _cursor;
     private readonly PageCutter _cutter;
     private readonly IEnumerator<bool> _steps;
     private IBufferWriter<byte> _destination = null!;
