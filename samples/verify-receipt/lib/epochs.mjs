@@ -40,6 +40,21 @@ function readHandover(handover) {
   return { number, height, signed: Buffer.concat([end, sha256(body)]), signature, body };
 }
 
+// Every receipt of a chain repeats the same ends of epochs. These are digests of the last valid ones, with their keys.
+const validEnds = new Set();
+const maxValidEnds = 10_000;
+
+function isSignedByAll(keys, signatures, statement) {
+  const digest = sha256(sha256(Buffer.from(JSON.stringify(keys))), sha256(signatures), ...statement).toString('hex');
+  if (validEnds.has(digest))
+    return true;
+  if (!keys.every((key, i) => isSigned(key, signatures.subarray(64 * i, 64 * (i + 1)), ...statement)))
+    return false;
+  if (validEnds.add(digest).size > maxValidEnds)
+    validEnds.delete(validEnds.values().next().value);
+  return true;
+}
+
 // A quorum of an epoch's validators signs the end of the epoch, which also determines the next validators.
 function follow(chain, epoch, { number, signed, signature, body }) {
   check(epoch.signatures === 'ed25519', 'epochs of this chain end with BLS signatures, which node cannot check: use hotstuff verify');
@@ -48,9 +63,8 @@ function follow(chain, epoch, { number, signed, signature, body }) {
   const bitmap = signature.subarray(0, Math.ceil(validators.length / 8));
   const signers = validators.filter((_, i) => bitmap[i >> 3] >> (i & 7) & 1);
   const isQuorum = signers.length === validators.length - mostFaulty(epoch) && signature.length === bitmap.length + 64 * signers.length;
-  check(isQuorum
-    && signers.every((signer, i) => isSigned(signer.shareKey, signature.subarray(bitmap.length + 64 * i).subarray(0, 64), ...statement)),
-  `the end of epoch ${number} is not signed by a quorum of that epoch`);
+  check(isQuorum && isSignedByAll(signers.map(signer => signer.shareKey), signature.subarray(bitmap.length), statement),
+    `the end of epoch ${number} is not signed by a quorum of that epoch`);
 
   const parts = []; // The next epoch's file, in commands that each begin with their length.
   for (let at = 0; at < body.length;) {

@@ -157,6 +157,41 @@ public sealed class VerifyCommandTests
         }
     }
 
+    [NodeFact]
+    [Trait("Run", "long")]
+    public async Task A_verifier_that_has_accepted_the_end_of_an_epoch_rejects_every_change_to_it()
+    {
+        using var directory = new TemporaryDirectory();
+        var (genesis, keys) = KeyGenerator.Create("audit", 1);
+        using var signer = keys[0].CreateSigner();
+        var first = EpochChain.Of(genesis);
+        var second = first.EndAt(new Height(5), NextEpoch.Draft(first.Latest), [signer]);
+        ReceiptOf(genesis, signer, Command(1, "Pay", "{}"), [0, .. "7"u8], second, height: 8).Save(directory.File("receipt.json"));
+        genesis.Save(directory.File("genesis.json"));
+        var library = new Uri(Path.Combine(Checkout.Root, "samples", "verify-receipt", "index.mjs"));
+        await File.WriteAllTextAsync(directory.File("partner.mjs"), $$"""
+            import { readFileSync } from 'node:fs';
+            import { verify } from '{{library.AbsoluteUri}}';
+
+            const [receipt, genesis] = ['receipt.json', 'genesis.json'].map(file => JSON.parse(readFileSync(file)));
+            console.log(verify(receipt, genesis).result);
+            // The end's height, its signature and the next epoch's file. The second attempt meets whatever the first has left.
+            for (const at of [34, 34, 110, 110, -3, -3]) {
+              const end = Buffer.from(receipt.handovers[0], 'hex');
+              end[(at + end.length) % end.length] ^= 1;
+              try {
+                verify({ ...receipt, handovers: [end.toString('hex')] }, genesis);
+              } catch ({ message }) {
+                console.log(message);
+              }
+            }
+            """);
+
+        var lines = (await NodeProgram.RunInAsync(directory.Path, "node", "partner.mjs")).Succeeded().TrimEnd().Split('\n');
+
+        Assert.Equal(["7", .. Enumerable.Repeat("not proven: the end of epoch 0 is not signed by a quorum of that epoch", 6)], lines);
+    }
+
     internal static Receipt ReceiptOf(Genesis genesis, ReplicaSigner signer, byte[] command, byte[] result, EpochChain? epochs = null, long height = 1)
     {
         epochs ??= EpochChain.Of(genesis);
