@@ -65,16 +65,9 @@ public sealed class Change
     /// The rows that the change wrote or removed, ordered by table and key, without those that a <see cref="ChangeFilter"/> hides. Null
     /// after a migration that took several blocks, in typed format 1, and before format 5 if they exceed 1 MiB.
     /// </summary>
-    public IReadOnlyList<RowChange>? Rows
-    {
-        get => field ??= ReadParts?.Invoke().SelectMany(part => RowParts.RowsIn(part)).ToList();
-        internal set;
-    }
+    public IReadOnlyList<RowChange>? Rows { get; internal set; }
 
     internal RowParts Parts { get; set; }
-
-    /// <summary>On a replica, reads the <see cref="Parts"/> when the rows are needed.</summary>
-    internal Func<List<byte[]>>? ReadParts { get; set; }
 
     internal ChangeCause Cause { get; set; }
 

@@ -33,7 +33,7 @@ internal static class Journal
     {
         var change = ChangeEncoding.TryRead(number, stored)!;
         if (change.Parts != default)
-            change.ReadParts = () => change.Parts.Read(store, number);
+            change.Rows = new StoredRows(store, number, change.Parts.Count);
         return change;
     }
 

@@ -73,6 +73,21 @@ public sealed class LargeChangeTests
     }
 
     [Fact]
+    public void A_replica_reads_the_parts_of_a_change_only_up_to_the_row_that_is_asked_for()
+    {
+        var machine = new ByRows();
+        new Blocks(machine, format: 5).Send(new Shelve(0, 100, 100_000));
+        var rows = Journal.Find(machine.State.Store, 1)!.Rows!;
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        Assert.Equal("shelves", rows.Select(row => row.Table).First());
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 5_000_000);
+        Assert.Equal("50"u8, rows[50].Key.Span);
+        Assert.Equal(Enumerable.Range(0, 100), rows.Select(row => int.Parse(row.Key.Span, provider: null)));
+    }
+
+    [Fact]
     public void The_feed_counts_the_parts_and_drops_them_with_their_change()
     {
         var chain = new Blocks(_shelves, format: 5);
