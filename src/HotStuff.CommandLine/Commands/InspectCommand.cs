@@ -79,7 +79,7 @@ internal sealed class InspectCommand : FileCommand
         var genesis = files.GenesisFile(arguments.GetRequiredValue(_genesis));
         if (program is null)
             machine = BuiltInMachines.Choose(machine, genesis) ?? throw ProblemException.Usage(NameOneMachine);
-        var start = _period.FindBackup(arguments, isArchive ? null : backup, genesis, files.Progress);
+        var start = _period.FindBackup(arguments, isArchive ? null : backup, archives, genesis, files.Progress);
         var file = start is null ? null : Path.GetFullPath(await files.PlainBackupAsync(start, Genesis.Load(genesis)));
         OfflinePlan plan = (since ?? until) is not null ? new PartialHistoryPlan(genesis, file, archives, request!, export, since, until)
             : request is { View: InspectedView.History } ? new HistoryPlan(genesis, file, archives, request, export)

@@ -28,7 +28,7 @@ internal sealed class PeriodOptions
     }
 
     /// <summary>The backup at which to begin, unless the user has named one; null for genesis.</summary>
-    public string? FindBackup(ParseResult arguments, string? named, string genesisFile, WorkProgress progress)
+    public string? FindBackup(ParseResult arguments, string? named, string[] archives, string genesisFile, WorkProgress progress)
     {
         if (arguments.GetValue(_backups) is not { } folder)
             return named;
@@ -36,9 +36,10 @@ internal sealed class PeriodOptions
             throw ProblemException.Usage("--backups needs --since, and an archive as the first argument");
         if (!Directory.Exists(folder))
             throw ProblemException.Usage($"there is no directory '{folder}'; allowed: a folder with files *.backup or *.backup.gz");
-        var nearest = NearestBackup.In(folder, since, Genesis.Load(genesisFile), progress, problem => Note($"skipping a file: {problem}"));
+        var nearest = NearestBackup.In(
+            folder, since, archives, Genesis.Load(genesisFile), progress, problem => Note($"skipping a file: {problem}"));
         if (nearest is null)
-            Note($"no backup in {folder} is old enough, so the execution begins at genesis");
+            Note($"no backup in {folder} has a usable checkpoint before --since, so the execution begins at genesis");
         return nearest;
 
         static void Note(string line) => Console.Error.WriteLine(Printable.Of(line));

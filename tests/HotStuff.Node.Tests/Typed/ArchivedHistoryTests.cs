@@ -59,6 +59,12 @@ public sealed class ArchivedHistoryTests : IDisposable
         Assert.Equal([firstAfter[0].Number], History(new Counter(), "c.backup", new(firstAfter[0].Height), new(firstAfter[0].Height)));
         var tooLate = Assert.Throws<StoreException>(() => History(new Counter(), "b.backup", since, until: null));
         Assert.Contains("name an older backup", tooLate.Message, StringComparison.Ordinal);
+        var reversed = Assert.Throws<StoreException>(() => History(new Counter(), null, new(last.Height), new(Time: counts[0].Time)));
+        Assert.StartsWith("--since is later than --until", reversed.Message, StringComparison.Ordinal);
+        var beyond = Assert.Throws<StoreException>(() => History(new Counter(), null, new(Time: last.Time.AddDays(1)), until: null));
+        Assert.StartsWith("--since is later than the archive", beyond.Message, StringComparison.Ordinal);
+        // No block has this time.
+        Assert.Empty(History(new Counter(), null, new(Time: first.Time.AddTicks(1)), new(Time: first.Time.AddTicks(2))));
 
         async Task<Counted> CountAsync()
         {
@@ -66,7 +72,7 @@ public sealed class ArchivedHistoryTests : IDisposable
             return counts[^1];
         }
 
-        string? Nearest(BlockBound start) => NearestBackup.In(backups, start, genesis, WorkProgress.None, skipped.Add);
+        string? Nearest(BlockBound start) => NearestBackup.In(backups, start, [archive], genesis, WorkProgress.None, skipped.Add);
 
         IEnumerable<int> History(Counter machine, string? backup, BlockBound since, BlockBound? until)
         {

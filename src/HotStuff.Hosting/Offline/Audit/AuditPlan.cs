@@ -37,11 +37,11 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
 
     public override string Run(IStateMachine machine) => Execute(machine, until: null, prepare: _ => { }).Report;
 
-    /// <summary>Runs the audit, and also returns the height of the last block that it has executed.</summary>
+    /// <summary>Runs the audit, and also returns the last block that it has executed, and the first that it has not, if any.</summary>
     /// <param name="machine">A new state machine.</param>
     /// <param name="until">The later blocks are only verified, which shows that the history is the true one.</param>
     /// <param name="prepare">Called before the first block, which may be one of the backup.</param>
-    public (string Report, Height Height) Execute(IStateMachine machine, BlockBound? until, Action<ReplicatedState> prepare)
+    public (string Report, Block? Last, Block? Next) Execute(IStateMachine machine, BlockBound? until, Action<ReplicatedState> prepare)
     {
         var options = Replay with { Until = until, Loaded = prepare };
         var genesis = Genesis.Load(GenesisFile);
@@ -59,7 +59,7 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
         state.Guard.SkipsReadsOf = _ => export is null || SkipsReads;
         var report = Audit(genesis, offline.Epochs, state.Last, new AuditExecution(offline, machine));
         file?.Complete();
-        return (report, state.Height);
+        return (report, state.Last, offline.StoppedAt);
     }
 
     // The backup may be older than the trusted epochs, because the archive connects it to them.

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using HotStuff.Consensus;
 using HotStuff.StateMachine;
 using HotStuff.Storage;
 
@@ -20,6 +21,10 @@ internal record HistoryPlan(
         (_, null) => List(machine),
         (_, { } file) => Export(machine, file),
     };
+
+    private static string NameOf(Block block) => block.Time is { } time
+        ? string.Create(CultureInfo.InvariantCulture, $"block {block.Height.Number} of {time.UtcDateTime:yyyy-MM-ddTHH:mm:ss.fffZ}")
+        : string.Create(CultureInfo.InvariantCulture, $"block {block.Height.Number}");
 
     private OfflinePlan Pass(OfflinePlan plan) => plan with { Progress = Progress, IgnoresChecksums = IgnoresChecksums };
 
@@ -52,10 +57,19 @@ internal record HistoryPlan(
         return string.Create(CultureInfo.InvariantCulture, $"{path}: {count} lines, up to height {height.Number}");
     }
 
-    private Consensus.Height Audit(IStateMachine machine, Action<JsonObject> changed)
+    private Height Audit(IStateMachine machine, Action<JsonObject> changed)
     {
         var audit = (AuditPlan)Pass(new AuditPlan(GenesisFile, Archives) { BackupFile = BackupFile });
-        return audit.Execute(machine, Period.Until, Watch).Height;
+        var (_, last, next) = audit.Execute(machine, Period.Until, Watch);
+        // An empty list would say that the row has not changed in that period.
+        if (Period.Since?.IsAfter((next ?? last)!) == true)
+        {
+            throw new StoreException(next is not null
+                ? $"--since is later than --until, which is before {NameOf(next)}"
+                : $"--since is later than the archive, which ends with {NameOf(last!)}");
+        }
+
+        return last?.Height ?? Height.Genesis;
 
         void Watch(ReplicatedState state)
         {

@@ -44,8 +44,10 @@ internal sealed class OfflineState : IDisposable
     /// <summary>Null if the state machine keeps its state itself.</summary>
     public ScratchEntries? Entries { get; }
 
-    /// <summary>Whether a block was beyond <see cref="ReplayOptions.Until"/>.</summary>
-    public bool HasStopped { get; private set; }
+    /// <summary>The first block beyond <see cref="ReplayOptions.Until"/>; null until there is one.</summary>
+    public Block? StoppedAt { get; private set; }
+
+    public bool HasStopped => StoppedAt is not null;
 
     /// <summary>Check this first, because opening a store would create one in any directory.</summary>
     public static bool HasStore(string directory) => File.Exists(Path.Combine(directory, "CURRENT"));
@@ -141,7 +143,7 @@ internal sealed class OfflineState : IDisposable
     /// <exception cref="StoreException">The block has produced something else than its checksum says.</exception>
     public void Execute(Block block)
     {
-        HasStopped |= _options.Until?.IsBefore(block) == true;
+        StoppedAt ??= _options.Until?.IsBefore(block) == true ? block : null;
         if (HasStopped)
             return;
         var outcome = BlockChecksums.Take(State, State.Execute(block)).Stored;

@@ -65,6 +65,22 @@ public sealed class ArchiveSafetyTests : IDisposable
         AssertAllBlocksIn(Archive);
     }
 
+    [Fact]
+    public void A_history_begins_at_no_backup_that_a_restore_has_given_up_or_that_is_newer_than_the_archive()
+    {
+        Start();
+        Advance(12);
+        RestoreAndSalvage("archive");
+        var (folder, skipped) = (Directory.CreateDirectory(_files.File("backups")).FullName, new List<string>());
+        foreach (var (name, blocks, checkpoint) in ((string, int, int)[])[("kept", 4, 2), ("lost", 6, 3), ("newer", 12, 8)])
+            File.WriteAllBytes($"{folder}/{name}.backup", Chain.BackupOf(Chain.Lost[..blocks], Chain.First, checkpoint).ToArray());
+
+        var nearest = NearestBackup.In(folder, new(Height: 10), [Archive], Chain.Genesis, WorkProgress.None, skipped.Add);
+
+        Assert.Equal("kept.backup", Path.GetFileName(nearest));
+        Assert.Matches("newer.backup: .*no later block.*lost.backup: .*another history", string.Join(' ', skipped));
+    }
+
     [Theory]
     [InlineData(5, false)]
     [InlineData(6, true)]
