@@ -13,6 +13,8 @@ internal static class Program
         var builder = Host.CreateApplicationBuilder(["--hostBuilder:reloadConfigOnChange=false", .. args]);
         if (builder.Configuration["Rules"] == "corrected")
             builder.Services.AddTypedReplica<CorrectedTill>();
+        else if (builder.Configuration["Rules"] == "exact")
+            builder.Services.AddTypedReplica<ExactTill>();
         else
             builder.Services.AddTypedReplica<Till>();
         if (builder.Configuration["Worker"] is { } mistake)

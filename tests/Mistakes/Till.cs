@@ -31,6 +31,13 @@ public class Till : TypedStateMachine
     }
 }
 
+public sealed class ExactTill : Till
+{
+    public override string StateMachineName => "till";
+
+    protected override int Rounded(int cents, int increment) => cents;
+}
+
 public sealed class CorrectedTill : Till
 {
     public override string StateMachineName => "till";

@@ -53,13 +53,7 @@ internal sealed class RehearseCommand : FileCommand
                 IsBrief = true,
             });
         plans[1] = plans[1] with { BeginsVersions = true, DataDirectory = copy ?? data };
-        await RunBothAsync(programs, plans, cancellationToken);
-        var old = File.ReadLines(plans[0].TranscriptFile).Select((line, index) =>
-        {
-            files.Progress.Count("compared", "results", index);
-            return line;
-        });
-        var verdict = RehearsalVerdict.Of(old, File.ReadLines(plans[1].TranscriptFile));
+        var verdict = await CompareAsync(programs, plans, cancellationToken);
         for (var i = 0; i < programs.Length; i++)
         {
             if (verdict.UndescribedBlockOf(i) is not { } block)
@@ -91,23 +85,38 @@ internal sealed class RehearseCommand : FileCommand
         }
     }
 
-    private static async Task RunBothAsync(ServiceProgram[] programs, RehearsalPlan[] plans, CancellationToken cancellation)
+    /// <summary>Compares while the programs run, and ends them at the first difference, after which one of them may well hang.</summary>
+    private static async Task<RehearsalVerdict> CompareAsync(
+        ServiceProgram[] programs, RehearsalPlan[] plans, CancellationToken cancellation)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var together = plans[0].DataDirectory == plans[1].DataDirectory ? null : RunAsync(programs[1], plans[1], stop.Token);
+        var old = RunAsync(programs[0], plans[0], stop.Token);
+        var next = RunNewAsync();
         try
         {
-            await RunAsync(programs[0], plans[0], cancellation);
+            var verdict = await Task.Factory.StartNew(
+                () => RehearsalVerdict.Of(
+                    GrowingFile.LinesOf(plans[0].TranscriptFile, old), GrowingFile.LinesOf(plans[1].TranscriptFile, next)),
+                cancellation,
+                TaskCreationOptions.LongRunning,
+                TaskScheduler.Default);
+            if (verdict.IsSame)
+                await old;
+            return verdict;
         }
-        catch when (together is not null)
+        finally
         {
-            // Its files can be removed only after it has exited.
+            // Their files can be opened again, or removed, only after they have exited.
             await stop.CancelAsync();
-            await together.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            throw;
+            await Task.WhenAll(old, next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await (together ?? RunAsync(programs[1], plans[1], cancellation));
+        async Task RunNewAsync()
+        {
+            if (plans[0].DataDirectory == plans[1].DataDirectory)
+                await old;
+            await RunAsync(programs[1], plans[1], stop.Token);
+        }
     }
 
     private static async Task RunAsync(ServiceProgram program, RehearsalPlan plan, CancellationToken cancellation)

@@ -47,6 +47,11 @@ public sealed class HungServiceTests : IAsyncLifetime
 
         await DownAsync();
         Assert.Matches($"{Named}, .*4711.*the old program fails", (await RehearseAsync(old, corrected, "--request-timeout", "3s")).FailedWith(1));
+        // A difference before the endless command needs no timeout.
+        Assert.EndsWith(
+            "the old result is 10, the new result is 9",
+            (await RehearseAsync(old, Program("exact", "--Rules=exact"))).FailedWith(1),
+            StringComparison.Ordinal);
         (await RehearseAsync(corrected, corrected)).Succeeded();
         await UpAsync(corrected);
 
