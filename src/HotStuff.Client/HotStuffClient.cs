@@ -67,6 +67,9 @@ public sealed class HotStuffClient : IHotStuffClient
     /// <inheritdoc cref="ClusterConnection.WhyTooFewReplicas"/>
     internal string? WhyTooFewReplicas => _connection.WhyTooFewReplicas;
 
+    /// <inheritdoc cref="CommandPipeline.Unanswered"/>
+    internal Submit[] Unanswered => _connection.Commands.Unanswered;
+
     /// <summary>Connects to f+1 replicas, and keeps connecting to the others in the background.</summary>
     /// <exception cref="HotStuffClientException">
     /// Fewer than f+1 answered in time, or f+1 have another chain or protocol version.

@@ -178,6 +178,20 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             ["nodes: busy"],
             ["Linearizable"]) { FirstSeed = 38 },
         new(
+            "a client acknowledges one result too many",
+            "src/HotStuff.StateMachine/Execution/BatchMarks.cs",
+            "(ulong)awaited + 1",
+            "(ulong)awaited",
+            ["nodes: busy"],
+            ["KeepsResults"]) { FirstSeed = 5 },
+        new(
+            "replicas forget one result too many",
+            "src/HotStuff.StateMachine/Execution/ClientTable.cs",
+            "BatchMarks.AcknowledgedBy(batch)",
+            "BatchMarks.AcknowledgedBy(batch) + 1",
+            ["nodes: busy"],
+            ["KeepsResults"]) { FirstSeed = 5 },
+        new(
             "a subscriber misses the last part of a large change",
             "src/HotStuff.Typed/Changes/ChangeReader.cs",
             "index < change.Parts.Count;",

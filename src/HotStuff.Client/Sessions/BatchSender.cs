@@ -46,7 +46,7 @@ internal sealed class BatchSender(ClientOptions options, LinkPool links, TickTim
 
     public ClientIdentity? Identity { get; set; }
 
-    private IEnumerable<OutstandingBatch> Unanswered => _pending.Where(batch => batch.Undecided > 0);
+    public IEnumerable<OutstandingBatch> Unanswered => _pending.Where(batch => batch.Undecided > 0);
 
     public void Add(OutstandingBatch batch)
     {

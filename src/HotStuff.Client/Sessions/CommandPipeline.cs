@@ -82,6 +82,16 @@ internal sealed class CommandPipeline : IDisposable
         }
     }
 
+    /// <summary>The batches that may still be retried.</summary>
+    public Submit[] Unanswered
+    {
+        get
+        {
+            lock (_lock)
+                return [.. _sender.Unanswered.Select(batch => batch.Message)];
+        }
+    }
+
     private Committee Committee => _links.Current.Committee;
 
     public ClientStatistics Statistics()

@@ -110,6 +110,9 @@ internal sealed partial class ReplicatedState
     /// <summary>Number of retained sessions.</summary>
     public int Sessions => _clients.Sessions;
 
+    /// <inheritdoc cref="ClientTable.KeptBytes"/>
+    public long KeptResultBytes => _clients.KeptBytes;
+
     /// <summary>Executes a committed block's commands in order, skipping duplicates. Returns each batch's results, in order.</summary>
     /// <exception cref="InvalidOperationException">The block does not follow the last one executed.</exception>
     public IReadOnlyList<BatchResults> Execute(Block block) => Execute(block, took: null);

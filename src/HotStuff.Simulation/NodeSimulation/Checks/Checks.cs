@@ -33,6 +33,9 @@ internal static class Checks
     /// <summary>A request or idempotency key runs once.</summary>
     public const string RunsOnce = nameof(RunsOnce);
 
+    /// <summary>A retry gets the results that its client still lacks, unless the replicas have run out of room for them.</summary>
+    public const string KeepsResults = nameof(KeepsResults);
+
     /// <summary>A timer fires once, and not early.</summary>
     public const string TimerFiresOnce = nameof(TimerFiresOnce);
 

@@ -17,6 +17,8 @@ internal sealed class CommittedChain(NodeWorld world)
 
     public StrangerCheck Strangers { get; } = new(world);
 
+    public AwaitedResults Awaited { get; } = new(world);
+
     public Height Height { get; private set; }
 
     /// <summary>The height of the last block with commands.</summary>
@@ -51,6 +53,7 @@ internal sealed class CommittedChain(NodeWorld world)
 
         RequireNoPadding(block);
         Strangers.Committed(block);
+        Awaited.Committed(block);
         world.Totals.Committed(block);
         world.Pace.Committed(block);
         world.Agenda.Mix(BitConverter.ToUInt64(block.Id.Hash.ToArray()));
@@ -163,7 +166,7 @@ internal sealed class CommittedChain(NodeWorld world)
             statuses.Add(status);
         }
 
-        foreach (var state in Replay(NewMachine()))
+        foreach (var state in Awaited.Check(Replay(NewMachine())))
         {
             foreach (var status in statuses.Where(status => status.Executed == state.Height && status.StateDigest != state.Digest()))
                 world.Fail(Checks.EqualStates, $"the state of {status.Replica} at height {state.Height.Number} does not fit its blocks");

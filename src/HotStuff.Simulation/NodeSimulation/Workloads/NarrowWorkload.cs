@@ -21,7 +21,7 @@ internal sealed class NarrowWorkload(NodeWorld world, NarrowPlan plan) : Workloa
         foreach (var node in World.Nodes)
         {
             var host = new SimulatedProcess(node.Machine);
-            var client = new SimulatedClient(host, World.OptionsOf(host), patience: default);
+            var client = new SimulatedClient(World, host, World.OptionsOf(host), patience: default);
             World.Await($"the host of {node.Id} to be served", host, () => LoadAsync(client));
         }
 

@@ -66,7 +66,7 @@ internal abstract class Workload(NodeWorld world)
         if (world.Plan.HasCrowd && world.Plan.Limits.ClientWindow >= CrowdCallers)
         {
             var crowd = NewClient("crowd");
-            crowd = new SimulatedClient(crowd.Process, crowd.Options with { MaxOutstanding = 2 * CrowdCallers }, LongPause);
+            crowd = new SimulatedClient(world, crowd.Process, crowd.Options with { MaxOutstanding = 2 * CrowdCallers }, LongPause);
             world.Await("the crowd to be served", crowd.Process, () => CrowdAsync(crowd));
         }
     }
@@ -141,7 +141,7 @@ internal abstract class Workload(NodeWorld world)
             OverallTimeout = TimeSpan.FromSeconds(dice.Pick([3, 30])),
             MaxOutstanding = dice.Pick([4, 4096]),
         };
-        return new SimulatedClient(process, options, TimeSpan.FromSeconds(dice.Pick([2, 10, 30])));
+        return new SimulatedClient(world, process, options, TimeSpan.FromSeconds(dice.Pick([2, 10, 30])));
     }
 
     /// <summary>Repeats a request until it succeeds.</summary>
@@ -198,7 +198,7 @@ internal abstract class Workload(NodeWorld world)
 }
 
 /// <summary>The real client library in a process of its own.</summary>
-internal sealed class SimulatedClient(SimulatedProcess process, ClientOptions options, TimeSpan patience)
+internal sealed class SimulatedClient(NodeWorld world, SimulatedProcess process, ClientOptions options, TimeSpan patience)
 {
     public SimulatedProcess Process => process;
 
@@ -208,7 +208,7 @@ internal sealed class SimulatedClient(SimulatedProcess process, ClientOptions op
 
     public ClientOptions Options => options;
 
-    public IHotStuffClient Raw { get; } = new ReconnectingClient(options);
+    public IHotStuffClient Raw { get; } = world.Chain.Awaited.Watch(process, new ReconnectingClient(options));
 
     public Typed.TypedClient Typed => field ??= new(Raw) { Patience = patience };
 }
