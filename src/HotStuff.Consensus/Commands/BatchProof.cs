@@ -2,7 +2,7 @@ namespace HotStuff.Consensus;
 
 /// <summary>A client's authentication of a batch (<see cref="SignedBytes.Commands"/>).</summary>
 /// <remarks>Encoding: valid until (8 bytes, big-endian), session key (32), signature (64).</remarks>
-/// <param name="ValidUntil">Last height that may order the batch. Limits replays.</param>
+/// <param name="ValidUntil">Last height that may order the batch. Limits replays. Its lowest six bits are BatchMarks.</param>
 /// <param name="SessionKey">Public key bound to the client id (<see cref="ClientId.Of"/>).</param>
 /// <param name="Signature">The client's signature.</param>
 internal readonly record struct BatchProof(Height ValidUntil, ReadOnlyMemory<byte> SessionKey, Signature Signature)
