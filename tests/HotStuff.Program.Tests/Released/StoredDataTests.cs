@@ -29,6 +29,7 @@ public sealed class StoredDataTests : IAsyncLifetime
     // The replicas with an index below this number move their state to disk.
     private int _onDisk;
     private HostRuntime _runtime = HostRuntime.Default;
+    private ClientCredentials? _alice;
 
     [Fact]
     [Trait("Run", "long")]
@@ -122,7 +123,7 @@ public sealed class StoredDataTests : IAsyncLifetime
         Assert.Contains("revoked", denied.Message, StringComparison.Ordinal);
     }
 
-    // Each chain has changed its epoch once, the restored ones by a salvage. Replica 2 was killed, and the others were stopped.
+    // Each chain has changed its epoch once, the restored ones by a salvage. Replica 2 was killed, in format 8 also replica 0.
     [Theory]
     [Trait("Run", "long")]
     [InlineData(3, "chained-memory-whole", 0)]
@@ -132,6 +133,7 @@ public sealed class StoredDataTests : IAsyncLifetime
     [InlineData(5, "restored", 2)]
     [InlineData(6, "restored", 2)]
     [InlineData(7, "restored", 3)]
+    [InlineData(8, "restored", 2)]
     public async Task A_key_value_chain_keeps_its_entries_executes_new_commands_and_refills_an_empty_replica(int format, string name, int onDisk)
     {
         _onDisk = onDisk;
@@ -172,12 +174,14 @@ public sealed class StoredDataTests : IAsyncLifetime
     }
 
     // Two actors persisted six events each, and tagged every second one. After three, "a" saved a snapshot and deleted its events.
-    // From data format 5, the first two events of each were imported, and the snapshot replaced another one.
+    // In data formats 5 and 6, the first two events of each were imported, and the snapshot replaced another one. In format 8, the
+    // application has a grant, so its space begins with its member's id.
     [Theory]
     [Trait("Run", "long")]
     [InlineData(4)]
     [InlineData(5)]
     [InlineData(6)]
+    [InlineData(8)]
     public async Task An_event_store_keeps_its_events_snapshots_deletions_tags_and_offsets(int format)
     {
         await using var client = await StartEventStoreAsync(format);
@@ -352,7 +356,8 @@ public sealed class StoredDataTests : IAsyncLifetime
         var directory = new ClusterDirectory(_files.Extract($"format-{format}/events"));
         var genesis = Genesis.Load(directory.GenesisFile);
         await StartAsync(directory, genesis, new ReplicaId(0), new EventStore());
-        return await HotStuffClient.ConnectAsync(new ClientOptions { Genesis = genesis, ConnectTimeout = Bound });
+        _alice = format >= 8 ? ClientCredentials.Load($"{directory.Root}/alice.key", $"{directory.Root}/alice.grant") : null;
+        return await HotStuffClient.ConnectAsync(new ClientOptions { Genesis = genesis, ConnectTimeout = Bound, Credentials = _alice });
     }
 
     private static ActorSystem Application(string space, HotStuffClient client) => ActorSystem.Create(space, ActorSystemSetup.Create(
@@ -490,6 +495,7 @@ public sealed class StoredDataTests : IAsyncLifetime
         await Task.WhenAll(_nodes.Select(node => node.StopAsync()));
         foreach (var signer in _signers)
             signer.Dispose();
+        _alice?.Dispose();
         _files.Dispose();
     }
 

@@ -3,13 +3,13 @@ using HotStuff.Host.Tests.Running;
 
 namespace HotStuff.Released.Tests;
 
-/// <summary>Opens the backups, archives, receipts and proofs of the versions 0.3.0 to 0.6.0.</summary>
+/// <summary>Opens the backups, archives, receipts and proofs of the versions 0.3.0 to 0.7.0.</summary>
 /// <remarks>
 /// Each chain <c>restored</c> lost its disks some blocks after <c>before.backup</c>, and was restored from that. Its archive has both branches.
 /// In data format 4, the first command after the salvage is from a session that began before it. In format 5, the chain was restored on
 /// other ports, which its genesis file has in the entry <c>addresses</c>. In format 6, the signatures after the salvage name their
 /// history, and the short receipt and proof need the remembered epochs. In format 7, the salvage names the four restores, and the
-/// backups are compressed.
+/// backups are compressed. In format 8, the restore was offline and gave up an epoch, and the copies have checksums.
 /// </remarks>
 [Collection(StoredFiles.FixedPorts)]
 public sealed class StoredHistoryTests : IDisposable
@@ -24,6 +24,7 @@ public sealed class StoredHistoryTests : IDisposable
     [InlineData("format-5/restored")]
     [InlineData("format-6/restored")]
     [InlineData("format-7/restored")]
+    [InlineData("format-8/restored")]
     public async Task An_archive_passes_its_audit_with_the_same_commands_and_results(string name)
     {
         var chain = _files.Extract(name);
@@ -49,6 +50,7 @@ public sealed class StoredHistoryTests : IDisposable
     [InlineData("format-5/restored", 80)]
     [InlineData("format-6/restored", 164)]
     [InlineData("format-7/restored", 124)]
+    [InlineData("format-8/restored", 77)]
     [Trait("Run", "long")]
     public async Task An_audit_can_begin_at_the_backup_from_which_the_chain_was_restored(string name, int lastCheckpoint)
     {
@@ -72,6 +74,9 @@ public sealed class StoredHistoryTests : IDisposable
     [InlineData("format-7/restored", "before.backup", Entries)]
     [InlineData("format-7/restored", "after.backup", Entries)]
     [InlineData("format-7/members", "chain.backup", "storage")]
+    [InlineData("format-8/restored", "before.backup", Entries)]
+    [InlineData("format-8/restored", "after.backup", Entries)]
+    [InlineData("format-8/members", "chain.backup", "storage")]
     [Trait("Run", "long")]
     public async Task A_backup_has_the_same_content(string name, string backup, string view)
     {
@@ -92,6 +97,8 @@ public sealed class StoredHistoryTests : IDisposable
     [InlineData("format-6/restored", "data/replica-1")]
     [InlineData("format-7/restored", "archive")]
     [InlineData("format-7/restored", "data/replica-1")]
+    [InlineData("format-8/restored", "archive")]
+    [InlineData("format-8/restored", "data/replica-1")]
     [Trait("Run", "long")]
     public async Task The_copies_of_a_restored_chain_yield_its_last_entries_and_stay_unchanged(string name, params string[] copies)
     {
@@ -100,7 +107,10 @@ public sealed class StoredHistoryTests : IDisposable
 
         var report = await RunAsync(chain, ["restore", .. copies.Select(copy => $"{chain}/{copy}"), "--save", saved]);
 
-        Assert.DoesNotContain("warning", report, StringComparison.Ordinal);
+        // Only the archive of format 8 has the beginning of an epoch that its restore gave up.
+        var lines = report.Split('\n')
+            .Where(line => name != "format-8/restored" || !line.Contains("epoch that was lost", StringComparison.Ordinal));
+        Assert.DoesNotContain(lines, line => line.Contains("warning", StringComparison.Ordinal));
         var page = await InspectAsync(chain, saved, Entries);
         var expected = await File.ReadAllTextAsync($"{chain}/after.backup.expected");
         Assert.Equal(JsonNode.Parse(expected)!["items"]!.ToJsonString(), JsonNode.Parse(page)!["items"]!.ToJsonString());
@@ -134,6 +144,10 @@ public sealed class StoredHistoryTests : IDisposable
     [InlineData("format-7/restored", "before.receipt.json")]
     [InlineData("format-7/restored", "after.receipt.json")]
     [InlineData("format-7/restored", "after.proof.json")]
+    [InlineData("format-8/restored", "before.receipt.json")]
+    [InlineData("format-8/restored", "before.proof.json")]
+    [InlineData("format-8/restored", "after.receipt.json")]
+    [InlineData("format-8/restored", "after.proof.json")]
     [Trait("Run", "long")]
     public async Task A_receipt_or_proof_proves_the_same_even_from_before_a_salvage(string name, string file)
     {
@@ -151,6 +165,7 @@ public sealed class StoredHistoryTests : IDisposable
     [InlineData("format-5/restored", "recent.json")]
     [InlineData("format-6/restored", "chain-1200f1d4.epochs")]
     [InlineData("format-7/restored", "chain-67a28611.epochs")]
+    [InlineData("format-8/restored", "chain-ae8dc0c7.epochs")]
     [Trait("Run", "long")]
     public async Task A_recent_genesis_file_accepts_only_the_receipt_from_after_the_salvage(string name, string file)
     {
@@ -168,6 +183,7 @@ public sealed class StoredHistoryTests : IDisposable
     [InlineData("format-5/restored")]
     [InlineData("format-6/restored")]
     [InlineData("format-7/restored")]
+    [InlineData("format-8/restored")]
     [Trait("Run", "long")]
     public async Task A_chain_that_the_release_restored_can_be_restored_again_from_its_backups_and_its_archive(string name)
     {

@@ -5,11 +5,11 @@ using HotStuff.Signer;
 
 namespace HotStuff.Released.Tests;
 
-/// <summary>Opens the files with which four owners founded and ran a chain with version 0.3.0, and others with 0.4.0 to 0.6.0.</summary>
+/// <summary>Opens the files with which four owners founded and ran a chain with version 0.3.0, and others with 0.4.0 to 0.7.0.</summary>
 /// <remarks>
-/// Gamma has a signer process. Alpha gave grants to alice and bob, and revoked bob's. The provisioned certificates expire in December 2036.
+/// Gamma has a signer process. Alpha gave grants to alice and bob, and revoked bob's. The provisioned certificates expire around 2037.
 /// In data formats 5 and 6, alpha first replaced its authority, which had signed the grant of the client <c>retired</c>. In format 6, a
-/// salvage did that, and also revoked the client <c>stolen</c> of beta.
+/// salvage did that, and also revoked the client <c>stolen</c> of beta. In format 8, the signer has a Unix socket, and alpha has never run.
 /// </remarks>
 [Collection(StoredFiles.FixedPorts)]
 public sealed class StoredMemberTests : IAsyncLifetime
@@ -27,6 +27,7 @@ public sealed class StoredMemberTests : IAsyncLifetime
     [InlineData(5)]
     [InlineData(6)]
     [InlineData(7)]
+    [InlineData(8)]
     public async Task Member_files_assemble_to_the_same_validators_and_authorities(int format)
     {
         Extract(format);
@@ -45,6 +46,7 @@ public sealed class StoredMemberTests : IAsyncLifetime
     [InlineData(5)]
     [InlineData(6)]
     [InlineData(7)]
+    [InlineData(8)]
     public async Task A_member_finds_its_keys_and_the_same_fingerprint_in_the_genesis_file(int format)
     {
         Extract(format);
@@ -70,8 +72,25 @@ public sealed class StoredMemberTests : IAsyncLifetime
     [Theory]
     [InlineData(4)]
     [InlineData(7)]
+    [InlineData(8)]
     [Trait("Run", "long")]
     public Task Provisioned_folders_start_with_their_data_and_keep_grants_and_revocations(int format) => StartAndCheckRightsAsync(format);
+
+    // Without gamma, the quorum needs alpha.
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task A_provisioned_folder_that_has_never_run_votes_and_uses_up_its_first_start_file()
+    {
+        Extract(format: 8);
+        var mark = $"{_chain}/alpha/production/127.0.0.1/node/replica-0.key.first-start";
+        Assert.True(File.Exists(mark));
+
+        foreach (var owner in Owners[..3])
+            Start(owner, "node", "--config", "replica.conf");
+
+        await Eventually.Holds(async () => (await RunAsAsync("alice", "put", "orders/new", "jam")).ExitCode == 0);
+        Assert.False(File.Exists(mark));
+    }
 
     // The draft was pending when the chain stopped, with the approvals of alpha and beta.
     [Theory]
