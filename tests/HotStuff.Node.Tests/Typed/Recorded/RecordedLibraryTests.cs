@@ -3,8 +3,9 @@ using HotStuff.Consensus;
 namespace HotStuff.Typed.Tests.Recorded;
 
 /// <summary>
-/// Release 0.6 has produced recorded-library.txt, whose lines have the format, the case, the kinds of its responses, and a digest of
-/// responses, writes and state. Never record it again: a difference means that this build would fork an existing chain.
+/// Release 0.6 has produced recorded-library.txt, and 0.7 its lines for format 5. A line has the format, the case, the kinds of its
+/// responses, and a digest of responses, writes and state. Never record it again: a difference means that this build would fork an
+/// existing chain.
 /// </summary>
 public sealed class RecordedLibraryTests
 {
@@ -36,7 +37,8 @@ public sealed class RecordedLibraryTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void What_typed_format_5_changes_keeps_its_recorded_result_in_an_earlier_format(int format)
+    [InlineData(5)]
+    public void What_typed_format_5_changes_keeps_its_recorded_result_in_each_format(int format)
     {
         Assert.Equal(RecordedIn(format), Cases.Keys.Select(name => $"{format} {name} {Outcome(name, format)}"));
     }

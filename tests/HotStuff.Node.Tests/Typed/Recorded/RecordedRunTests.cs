@@ -3,8 +3,8 @@ using System.Globalization;
 namespace HotStuff.Typed.Tests.Recorded;
 
 /// <summary>
-/// Release 0.5 has produced recorded-runs.txt, whose lines have the formats, the seed and two digests. Never record it again: a difference
-/// means that this build would fork an existing chain.
+/// Release 0.5 has produced recorded-runs.txt, and 0.7 its runs with format 5. A line has the formats, the seed and two digests. Never
+/// record it again: a difference means that this build would fork an existing chain.
 /// </summary>
 public sealed class RecordedRunTests
 {
