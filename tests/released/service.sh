@@ -30,10 +30,29 @@ check() {
   check_replicas
 }
 
+# The upgraded program keeps the released rules, as it must until all owners have upgraded. They are compiled again, as the changelog says.
+rebuild_released_rules() {
+  local project=$files/samples/Settlement
+  git archive "$release" samples/Settlement | tar -x -C "$files"
+  cat > "$project/Settlement.csproj" << 'END'
+<Project Sdk="Microsoft.NET.Sdk.Web">
+  <PropertyGroup>
+    <TargetFramework>net10.0</TargetFramework>
+    <ImplicitUsings>enable</ImplicitUsings>
+    <Nullable>enable</Nullable>
+  </PropertyGroup>
+  <ItemGroup>
+    <Reference Include="../../new/*.dll" Exclude="../../new/Settlement.dll" Private="false" />
+  </ItemGroup>
+</Project>
+END
+  quietly dotnet build "$project" -c Release -o "$project/built"
+  cp "$project/built/Settlement.dll" "$files/new"
+}
+
 install_programs "${SETTLEMENT:-samples/Settlement/bin/Release/net10.0}"
+rebuild_released_rules
 cd "$files"
-# The upgraded program keeps the released rules, as it must until all owners have upgraded.
-cp old/Settlement.dll new
 found_chain settlement
 for i in 0 1 2 3; do start "$i" old; done
 for i in 0 1 2 3; do eventually post "$i" /limits limit "{\"debtor\":\"$(id_of $((i + 3)))\",\"cents\":1000000000000}"; done
