@@ -19,14 +19,14 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
     // Maximum batches queued for the writer. This bounds the memory use and the number of blocks that startup re-executes.
     private const int MaxQueued = 3;
 
-    // Write after at least 4,000 reads, at most once per second, to keep restarts short: with a cold cache, that many reads take up to a
-    // second.
+    // Write after at least 4,000 reads, to keep restarts short: with a cold cache, that many reads take up to a second. Each batch overlaps
+    // the earlier ones, so one batch per second would write half as much again to the disk.
     private const int MaxReads = 4_000;
-    private static readonly TimeSpan ReadingTime = TimeSpan.FromSeconds(1);
+    private const int MinSecondsOfReading = 5;
 
-    // Each write batch includes the whole client table, which can take many megabytes. This many bytes of it add one ReadingTime, so that
-    // the load on the disk does not rise as the table fills.
-    private const int ProgressBytesPerReadingTime = 2 * 1024 * 1024;
+    // Each write batch includes the whole client table, which can take many megabytes. This many bytes of it add a second, so that the load
+    // on the disk does not rise as the table fills.
+    private const int ProgressBytesPerSecond = 2 * 1024 * 1024;
 
     private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(50);
 
@@ -53,9 +53,9 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
         entries.DropWritten();
         // Loading a block from the store takes about as long as 20 commands, plus the same again for each 5 KB.
         _work += 20 + block.CommandCount + (block.Size / 256);
-        // A small batch adds as much to the backlog as a full one. At one per second, pauses could not keep the backlog from its limit.
+        // A small batch adds as much to the backlog as a full one. If they were frequent, pauses could not keep it from its limit.
         var hasRead = entries.Reads >= MaxReads && _thread.Count == 0
-            && _time.GetElapsedTime(_written) >= ReadingTime * (1 + (_progressBytes / ProgressBytesPerReadingTime))
+            && _time.GetElapsedTime(_written) >= TimeSpan.FromSeconds(MinSecondsOfReading + (_progressBytes / ProgressBytesPerSecond))
             && entries.Database.Backlog == 0;
         if ((entries.ChangedBytes >= setup.BatchBytes || _work >= _batchCommands || hasRead) && setup.State.CanResume)
             _ = Write(entries);

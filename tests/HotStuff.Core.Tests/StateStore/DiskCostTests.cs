@@ -72,10 +72,11 @@ public sealed class DiskCostTests
     }
 
     [Theory]
-    [InlineData(0, 1, 1, 1)]
+    [InlineData(0, 1, 4, 0)]
+    [InlineData(0, 1, 5, 1)]
     [InlineData(5_000, 1, 10, 0)]
-    [InlineData(0, 500, 1, 0)]
-    [InlineData(0, 500, 2, 1)]
+    [InlineData(0, 500, 5, 0)]
+    [InlineData(0, 500, 6, 1)]
     public void Only_found_values_cause_a_write_batch_and_less_often_with_a_large_client_table(int first, int bytes, int seconds, int batches)
     {
         var (time, written) = (new ManualTime(), 0);
