@@ -43,28 +43,28 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} diverged from other replicas at block {{ $value | printf "%.0f" }}. Clients may get wrong responses.'
-          manual: docs/operate/troubleshooting.md#the-state-machine-is-not-deterministic
+          manual: docs/operate/faulty-rules.md#the-state-machine-is-not-deterministic
 
       - alert: HotStuffRequestHangs
         expr: hotstuff_hung_height
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} does not return from the {{ $labels.kind }} {{ $labels.name }}{{ with $labels.member }} of {{ . }}{{ end }} at block {{ $value | printf "%.0f" }}.'
-          manual: docs/operate/troubleshooting.md#a-request-hangs-or-crashes
+          manual: docs/operate/faulty-rules.md#a-request-hangs-or-crashes
 
       - alert: HotStuffReadBanned
         expr: hotstuff_banned_reads > 0
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} rejects the {{ $labels.kind }} {{ $labels.name }}{{ with $labels.member }} of {{ . }}{{ end }}, which has hung or crashed it.'
-          manual: docs/operate/troubleshooting.md#a-request-hangs-or-crashes
+          manual: docs/operate/faulty-rules.md#a-request-hangs-or-crashes
 
       - alert: HotStuffStateDiscarded
         expr: increase(hotstuff_states_discarded_total[1h]) > 0
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} had another state than a quorum, and had to fetch the certified one.'
-          manual: docs/operate/troubleshooting.md#the-state-machine-is-not-deterministic
+          manual: docs/operate/faulty-rules.md#the-state-machine-is-not-deterministic
 
       - alert: HotStuffDiskFull
         expr: hotstuff_data_free_bytes < 1e9 or hotstuff_data_free_bytes < hotstuff_data_directory_bytes / 2
@@ -72,7 +72,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The file system with the data of {{ $labels.instance }} has {{ $value | humanize1024 }}B left. The other replicas write the same amount.
-          manual: docs/operate/troubleshooting.md#the-disk-is-full
+          manual: docs/operate/disk-failures.md#the-disk-is-full
 
       - alert: HotStuffDiskFills
         expr: >
@@ -82,7 +82,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The file system with the data of {{ $labels.instance }} will be full in {{ $value | humanizeDuration }}.
-          manual: docs/operate/troubleshooting.md#the-disk-is-full
+          manual: docs/operate/disk-failures.md#the-disk-is-full
 
       - alert: HotStuffDiskFillsFast
         # The condition must hold for longer than its window, so that one large file does not fire it.
@@ -93,7 +93,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The file system with the data or the archive of {{ $labels.instance }} will be full in {{ $value | humanizeDuration }}.
-          manual: docs/operate/troubleshooting.md#the-disk-is-full
+          manual: docs/operate/disk-failures.md#the-disk-is-full
 
       - alert: HotStuffArchiveDiskFull
         expr: hotstuff_archive_free_bytes < 1e9
@@ -101,7 +101,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The file system with the archive of {{ $labels.instance }} has {{ $value | humanize1024 }}B left. When it is full, the data disk fills instead.
-          manual: docs/operate/troubleshooting.md#the-disk-is-full
+          manual: docs/operate/disk-failures.md#the-disk-is-full
 
       - alert: HotStuffArchiveDiskFills
         expr: hotstuff_archive_free_bytes / (-deriv(hotstuff_archive_free_bytes[6h]) > 0) < 7 * 86400
@@ -109,7 +109,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The file system with the archive of {{ $labels.instance }} will be full in {{ $value | humanizeDuration }}.
-          manual: docs/operate/troubleshooting.md#the-disk-is-full
+          manual: docs/operate/disk-failures.md#the-disk-is-full
 
       - alert: HotStuffArchiveBehind
         expr: hotstuff_committed_height offset 1m - hotstuff_archived_height > 0

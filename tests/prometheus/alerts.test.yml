@@ -288,7 +288,7 @@ tests:
           - exp_labels: { job: hotstuff, instance: a, kind: query, name: Find, member: beta, severity: critical }
             exp_annotations:
               summary: a does not return from the query Find of beta at block 22.
-              manual: docs/operate/troubleshooting.md#a-request-hangs-or-crashes
+              manual: docs/operate/faulty-rules.md#a-request-hangs-or-crashes
     promql_expr_test:
       - { expr: 'ALERTS{alertname="HotStuffRequestHangs"}', eval_time: 2m, exp_samples: [] }
       - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'

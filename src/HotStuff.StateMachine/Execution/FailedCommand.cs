@@ -18,6 +18,6 @@ internal static class FailedCommand
             + $"{exception.GetBaseException().Message.ReplaceLineEndings(" ").TrimEnd('.')}. Nothing is lost, but every restart executes "
             + "the command again. If all replicas stopped there, install a binary on all of them that returns an error for this command; "
             + "otherwise compare this replica's binary and machine with the others. "
-            + "See \"The state machine throws\" in docs/operate/troubleshooting.md"
+            + "See \"The state machine throws\" in docs/operate/faulty-rules.md"
         : null;
 }

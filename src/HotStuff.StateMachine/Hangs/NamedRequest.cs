@@ -32,7 +32,7 @@ internal sealed record NamedRequest(CallKind Kind, string Name, string Member, H
 {
     public const int MaxWordLength = 64;
 
-    public const string Manual = "\"A request hangs or crashes\" in docs/operate/troubleshooting.md";
+    public const string Manual = "\"A request hangs or crashes\" in docs/operate/faulty-rules.md";
 
     public string Name { get; } = Word(Name);
 

@@ -71,7 +71,7 @@ public sealed class ChangedRulesTests : IDisposable
         await AssertStopsAsync(cluster.UpgradeAsync<DearerPlain>(0), height);
     }
 
-    /// <summary>Follows docs/operate/troubleshooting.md, "The state machine is not deterministic".</summary>
+    /// <summary>Follows docs/operate/faulty-rules.md, "The state machine is not deterministic".</summary>
     [Theory]
     [Trait("Run", "long")]
     [InlineData(1)]

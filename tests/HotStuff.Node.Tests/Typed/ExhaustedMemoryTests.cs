@@ -89,7 +89,7 @@ public sealed class ExhaustedMemoryTests
         await cluster.WhenSameStateAsync();
     }
 
-    // The steps of "The state machine throws" in docs/operate/troubleshooting.md.
+    // The steps of "The state machine throws" in docs/operate/faulty-rules.md.
     [Fact]
     [Trait("Run", "long")]
     public async Task A_chain_that_a_command_has_stopped_continues_with_a_program_that_refuses_the_command()

@@ -6,7 +6,7 @@ using Mistakes;
 
 namespace HotStuff.Host.Tests;
 
-/// <summary>"A request hangs or crashes" of docs/operate/troubleshooting.md, with the processes of <c>hotstuff up</c>.</summary>
+/// <summary>"A request hangs or crashes" of docs/operate/faulty-rules.md, with the processes of <c>hotstuff up</c>.</summary>
 [Trait("Run", "long")]
 [UnsupportedOSPlatform("windows")]
 public sealed class HungServiceTests : IAsyncLifetime

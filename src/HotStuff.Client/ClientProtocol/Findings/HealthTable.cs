@@ -10,8 +10,8 @@ internal static class HealthTable
 {
     public const string HaltManual = "\"Nothing is committed\" in docs/operate/troubleshooting.md";
 
-    private const string BlankManual = "\"A replica has no data\" in docs/operate/troubleshooting.md";
-    private const string DivergedManual = "\"The state machine is not deterministic\" in docs/operate/troubleshooting.md";
+    private const string BlankManual = "\"A replica has no data\" in docs/operate/disk-failures.md";
+    private const string DivergedManual = "\"The state machine is not deterministic\" in docs/operate/faulty-rules.md";
     private const string Pbm = "hotstuff pbm --dir OPERATOR_FOLDER hotstuff";
     private const string SynchronizeClocks = "either side may be wrong, so synchronize all clocks";
 
@@ -21,7 +21,7 @@ internal static class HealthTable
         (Diverged, DivergedManual),
         (Blank, BlankManual),
         (Hung, NamedRequest.Manual),
-        (LostVotes, "\"Power failure\" in docs/operate/troubleshooting.md"),
+        (LostVotes, "\"Power failure\" in docs/operate/disk-failures.md"),
     ];
 
     public static Row RowOf(Finding finding) => (finding.Code, finding.Value, finding.Limit, finding.Detail) switch

@@ -7,7 +7,7 @@ namespace HotStuff.Cluster;
 /// <remarks>It has only this node's own checksums, and those of a restored chain, so no peer can make a replay differ.</remarks>
 internal sealed class StoredChecksums(IChecksumDisk disk, IBlockStore blocks) : IChecksumSource, IDisposable
 {
-    public const string Manual = "docs/operate/troubleshooting.md, \"A replay differs\"";
+    public const string Manual = "docs/operate/faulty-rules.md, \"A replay differs\"";
 
     private readonly Lock _lock = new();
     private ChecksumPage? _current;
