@@ -102,7 +102,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
     bool IOperatedNode.WouldMoveToDisk =>
         !_settings.State.IsOnDisk && NodeStartup.PlaceState(_settings, _opened.Epochs.Now, _stateMachine).State.IsOnDisk;
 
-    GatewayHealth IOperatedNode.Gateway { get; } = new();
+    OwnClients IOperatedNode.OwnClients { get; } = new();
 
     string? IOperatedNode.DataDirectory => _settings.Durability == Durability.Memory ? null : _settings.DataDirectory;
 

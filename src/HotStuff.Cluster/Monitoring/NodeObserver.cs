@@ -46,17 +46,17 @@ internal sealed class NodeObserver(IOperatedNode node, TimeProvider time)
         }
     }
 
-    /// <summary>The node's health, with the last findings about its HTTP gateway.</summary>
+    /// <summary>The node's health, with the last findings about its own clients.</summary>
     public async Task<NodeHealth> LookAsync() =>
         NodeHealth.Of(node, node.ConsensusSystem.WhenTerminated.IsCompleted ? null : await ReportAsync());
 
-    /// <summary>The same, but checks the gateway first. That can take seconds, and would only confirm a problem of the replica.</summary>
+    /// <summary>The same, but checks those clients first. That can take seconds, and would only confirm a problem of the replica.</summary>
     public async Task<NodeHealth> CheckAsync()
     {
         var health = await LookAsync();
         if (!health.IsWorking)
             return health;
-        await node.Gateway.CheckAsync();
+        await node.OwnClients.CheckAsync();
         return NodeHealth.Of(node, health.Report);
     }
 

@@ -84,8 +84,8 @@ internal sealed class WebServer : IAsyncDisposable
         var metrics = new MetricsExport(new NodeMetrics(node, observer, () => feed.Watchers));
         PageFiles.Map(application);
         ApiEndpoints.Map(application, node, observer, feed);
-        node.Gateway.Watch(gateway is null ? null : new ClientHealth(gateway));
-        application.Lifetime.ApplicationStopping.Register(() => node.Gateway.Watch(client: null));
+        node.OwnClients.Gateway.Watch(gateway is null ? null : new ClientHealth(gateway));
+        application.Lifetime.ApplicationStopping.Register(() => node.OwnClients.Gateway.Watch(client: null));
         if (gateway is not null)
             new GatewayEndpoints(gateway, () => node.Configuration).Map(application);
         else

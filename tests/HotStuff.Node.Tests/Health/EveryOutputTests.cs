@@ -44,6 +44,8 @@ public sealed class EveryOutputTests : Akka.TestKit.Xunit2.TestKit
             report => report with { Busy = new(Seconds(6), Pay, IsStarting: false), Status = report.Status with { Hung = Pay } }),
         [GatewayDenied] = ("gateway has no valid grant", "healthy", report => report),
         [GatewayCutOff] = ("gateway reaches too few", "healthy", report => report),
+        [ClientDenied] = ("client has no valid grant", "healthy", report => report),
+        [ClientCutOff] = ("client reaches too few", "healthy", report => report),
         [ResponsesNearlyFull] = ("take 700 of 900 bytes", "healthy", report => report with { Responses = [new("all", "withId", 700, 900)] }),
         [StateInMemory] = ("response quota", "healthy", report => report),
     };
@@ -63,12 +65,12 @@ public sealed class EveryOutputTests : Akka.TestKit.Xunit2.TestKit
 
     [Fact]
     public void Every_code_is_compared_here_unless_it_has_only_one_output() => Assert.Equal(
-        [Ready, NotReady, ClockDiffers, NewValidator, ClientDenied, ClientCutOff],
+        [Ready, NotReady, ClockDiffers, NewValidator],
         Enum.GetValues<ReplicaCondition>().Except(Own.Keys).Except(OfPeer.Keys));
 
     [Fact]
     public void The_manual_lists_every_code_of_a_replica() => Assert.All(
-        Enum.GetValues<ReplicaCondition>().Where(code => code is > NotReady and < ClientDenied),
+        Enum.GetValues<ReplicaCondition>().Where(code => code > NotReady),
         code => Assert.Contains($"`{Names.Of(code)}`", Checkout.Read("docs/reference/http-api.md"), StringComparison.Ordinal));
 
     [Theory]
@@ -76,8 +78,10 @@ public sealed class EveryOutputTests : Akka.TestKit.Xunit2.TestKit
     public async Task All_outputs_show_a_finding_of_the_node_in_the_same_words(string name)
     {
         var code = Enum.Parse<ReplicaCondition>(name, ignoreCase: true);
-        await using var server = await ServerUnderTest.StartAsync(GatewayFor(code));
+        await using var server = await ServerUnderTest.StartAsync(code is GatewayDenied or GatewayCutOff ? FailingClient(code) : null);
+        await using var hosted = code is ClientDenied or ClientCutOff ? FailingClient(code) : null;
         var node = server.Node;
+        node.OwnClients.Host.Watch(hosted is null ? null : new ClientHealth(hosted));
         await ArrangeAsync(node, code);
 
         var health = await new NodeObserver(node, TimeProvider.System).CheckAsync();
@@ -162,11 +166,10 @@ public sealed class EveryOutputTests : Akka.TestKit.Xunit2.TestKit
         return new(new ChainStatus(node.Configuration, [.. arrived]) { InOtherHistory = isR3Foreign ? [new(3)] : [] }, OwnerNames.None);
     }
 
-    private static ReconnectingClient? GatewayFor(ReplicaCondition code)
+    private static ReconnectingClient FailingClient(ReplicaCondition code)
     {
-        if (code is not (GatewayDenied or GatewayCutOff))
-            return null;
-        var limits = ChainOptions.Default.Limits with { Authorities = code == GatewayDenied ? new([TestAuthorities.OwnerOf("bank")]) : null };
+        var needsGrant = code is GatewayDenied or ClientDenied;
+        var limits = ChainOptions.Default.Limits with { Authorities = needsGrant ? new([TestAuthorities.OwnerOf("bank")]) : null };
         var genesis = KeyGenerator.Create("test", 4, new() { Limits = limits }).Genesis;
         return new ReconnectingClient(new ClientOptions { Genesis = genesis }) { WhyUnreachable = () => "the ports are closed" };
     }

@@ -16,6 +16,8 @@ namespace HotStuff.Hosting.Tests;
 [Collection(nameof(Alone))]
 public sealed class GrantTests : IDisposable
 {
+    private const string Revoked = "the host's client has no valid grant: the rights of shop were revoked; give the host a new grant";
+
     private static readonly TimeSpan Poll = TimeSpan.FromSeconds(30);
 
     private readonly TemporaryDirectory _files = new();
@@ -70,13 +72,14 @@ public sealed class GrantTests : IDisposable
             line.Level == LogLevel.Warning && line.Text.StartsWith($"{GrantPath}: the grant expires on", StringComparison.Ordinal)));
 
         await host.Services.GetRequiredService<IHotStuffClient>().SubmitAsync(RightsCommand.Revoke(_first.ClientKey.Span)).Soon();
-        await Eventually.Holds(async () => await ProblemAsync(host) == "the rights of shop were revoked");
+        await Eventually.Holds(async () => await ProblemAsync(host) == Revoked);
         await Eventually.Holds(async () =>
         {
             using var response = await http.GetAsync("/readyz");
             return response.StatusCode == HttpStatusCode.ServiceUnavailable
                 && (await response.Content.ReadAsStringAsync()).Contains("were revoked", StringComparison.Ordinal);
         });
+        await Eventually.Holds(async () => (await http.GetStringAsync("/metrics")).Contains("\"clientDenied\"", StringComparison.Ordinal));
     }
 
     [Theory]
@@ -92,7 +95,7 @@ public sealed class GrantTests : IDisposable
         using var host = builder.Build();
         await host.StartAsync();
 
-        Assert.StartsWith("the grant of shop expired on", await ProblemAsync(host), StringComparison.Ordinal);
+        Assert.Contains(": the grant of shop expired on", await ProblemAsync(host), StringComparison.Ordinal);
         Assert.Equal([expired.Expiry], Expiries());
     }
 
@@ -146,7 +149,7 @@ public sealed class GrantTests : IDisposable
         Assert.Null(await ProblemAsync(host));
         await client.SubmitAsync(RightsCommand.Revoke(_first.ClientKey.Span)).Soon();
         _time.Advance(Poll);
-        await Eventually.Holds(async () => await ProblemAsync(host) == "the rights of shop were revoked");
+        await Eventually.Holds(async () => await ProblemAsync(host) == Revoked);
 
         File.Delete(KeyPath);
         WriteGrant(days: 365);

@@ -54,7 +54,7 @@ internal sealed class FakeNode : IEpochNode, IEpochReplicas, IAsyncDisposable
 
     public bool IsRemoved { get; set; }
 
-    public GatewayHealth Gateway { get; } = new();
+    public OwnClients OwnClients { get; } = new();
 
     public string KeyFile { get; set; } = "replica.key";
 

@@ -13,6 +13,7 @@ internal static class HealthTable
     private const string BlankManual = "\"A replica has no data\" in docs/operate/disk-failures.md";
     private const string DivergedManual = "\"The state machine is not deterministic\" in docs/operate/faulty-rules.md";
     private const string Pbm = "hotstuff pbm --dir OPERATOR_FOLDER hotstuff";
+    private const string CheckPorts = "check those ports and the firewalls";
     private const string SynchronizeClocks = "either side may be wrong, so synchronize all clocks";
 
     /// <summary>The causes of a halt that have their own section in the manual, the most specific first.</summary>
@@ -88,8 +89,11 @@ internal static class HealthTable
             "check the network and all clocks"),
         (GatewayDenied, _, _, var cause) => new(
             Impact.Clients, $"its HTTP gateway has no valid grant{Opt($": {cause}")}", "give the gateway a new grant"),
-        (GatewayCutOff, _, _, _) => new(
-            Impact.Clients, "its HTTP gateway reaches too few replicas on their client ports", "check those ports and the firewalls"),
+        (GatewayCutOff, _, _, _) => new(Impact.Clients, "its HTTP gateway reaches too few replicas on their client ports", CheckPorts),
+        (ClientDenied, _, _, var cause) => new(
+            Impact.Clients, $"the host's client has no valid grant{Opt($": {cause}")}", "give the host a new grant"),
+        (ClientCutOff, _, _, var cause) => new(
+            Impact.Clients, $"the host's client reaches too few replicas on their client ports{Opt($": {cause}")}", CheckPorts),
         (ResponsesNearlyFull, var used, var limit, var share) => new(
             Impact.Notice,
             $"the stored responses{Opt($" of {share}")} {Opt($"take {used} of {limit} bytes") ?? "are near their limit"}",
@@ -108,10 +112,6 @@ internal static class HealthTable
             Impact.Notice, $"the clock {(ahead is { } s ? $"is at least {Offset(s)}" : "differs from")} this machine's", SynchronizeClocks),
         (NewValidator, var epoch, _, _) => new(
             Impact.Notice, $"a new validator{Opt($" in epoch {epoch}")}", "if it has never run, start it with that epoch's file"),
-
-        // The client's own error says what to do.
-        (ClientDenied, _, _, var cause) => new(Impact.Clients, cause ?? "the host's client has no valid grant"),
-        (ClientCutOff, _, _, var cause) => new(Impact.Clients, $"the host's client cannot reach the chain{Opt($": {cause}")}"),
         _ => new(Impact.Out, "not ready", "the log says why"),
     };
 

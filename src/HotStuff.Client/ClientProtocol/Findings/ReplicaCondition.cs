@@ -35,6 +35,8 @@ internal enum ReplicaCondition
     ResponsesNearlyFull = 26,
     StateInMemory = 27,
     Removed = 28,
+    ClientDenied = 29,
+    ClientCutOff = 30,
 
     // What one replica, or the caller of a status, finds about a validator.
     Disconnected = 40,
@@ -43,8 +45,4 @@ internal enum ReplicaCondition
     Slow = 43,
     ClockDiffers = 44,
     NewValidator = 45,
-
-    // What a host finds about its own client.
-    ClientDenied = 60,
-    ClientCutOff = 61,
 }

@@ -5,7 +5,7 @@ namespace HotStuff.Cluster;
 
 /// <summary>
 /// Logs a node's findings, which other outputs show only on request. Its polling also drives <see cref="CommitWatch"/> and
-/// <see cref="GatewayHealth"/>.
+/// <see cref="OwnClients"/>.
 /// </summary>
 internal sealed class HealthLog(NodeObserver observer, ILoggingAdapter log, TimeProvider time)
 {

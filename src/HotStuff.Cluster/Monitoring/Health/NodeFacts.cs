@@ -23,8 +23,8 @@ internal sealed record NodeFacts(ReplicaId Self, EpochConfiguration Epoch, Owner
     /// <inheritdoc cref="IOperatedNode.SignerProblem"/>
     public string? SignerProblem { get; init; }
 
-    /// <inheritdoc cref="GatewayHealth.Findings"/>
-    public IReadOnlyList<Finding> Gateway { get; init; } = [];
+    /// <summary>The last findings about the <see cref="OwnClients"/>.</summary>
+    public IReadOnlyList<Finding> Clients { get; init; } = [];
 
     public static NodeFacts Of(IOperatedNode node, NodeReport? report) => new(node.Self, node.Configuration, node.Owners, report)
     {
@@ -33,6 +33,6 @@ internal sealed record NodeFacts(ReplicaId Self, EpochConfiguration Epoch, Owner
         IsRemoved = node is IEpochNode { IsRemoved: true },
         WouldMoveToDisk = node.WouldMoveToDisk,
         SignerProblem = node.SignerProblem,
-        Gateway = node.Gateway.Findings,
+        Clients = node.OwnClients.Findings,
     };
 }

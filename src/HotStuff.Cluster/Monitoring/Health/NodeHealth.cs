@@ -21,7 +21,7 @@ internal sealed class NodeHealth(NodeFacts facts)
 
     public bool IsReady => !Problems.Any();
 
-    /// <summary>Whether the replica does its part for the chain, even if its HTTP gateway fails.</summary>
+    /// <summary>Whether the replica does its part for the chain, even if a client in its process fails.</summary>
     public bool IsWorking => !Findings.Any(finding => finding.PreventsWork);
 
     /// <summary>The texts of the <see cref="Problems"/> in one line; null if there are none.</summary>
@@ -51,7 +51,7 @@ internal sealed class NodeHealth(NodeFacts facts)
             facts.IsPaused ? new(Paused) : null,
             facts.SignerProblem is { } problem ? new(NoSigner) { Detail = problem } : facts.Report is null ? new(NoAnswer) : null,
             .. facts.Report is { } report ? [.. OfState(report), .. OfPeers(facts, report), .. OfProgress(report)] : (Finding?[])[],
-            .. facts.Gateway,
+            .. facts.Clients,
             .. facts.Report?.Responses is { } shares ? OfResponses(facts, shares) : [],
         ];
         return findings.OfType<Finding>();
