@@ -21,6 +21,12 @@ async function watch(body) {
   await cluster.up();
   await visit(cluster.address(SERVER), { colorScheme: 'dark', forgives: gone }, async (page) => {
     await says(page, '#replicas', ALL_REPORT);
+    await says(page, '#health', /Healthy/);
+    await page.evaluate(() => {
+      const card = document.querySelector('#health');
+      window.cards = new Set();
+      new MutationObserver(() => window.cards.add(card.textContent)).observe(card, { subtree: true, childList: true, characterData: true });
+    });
     await body(page);
   });
 }
@@ -32,6 +38,8 @@ async function assertRecovers(page) {
   await says(page, '#replicas', ALL_REPORT);
   await says(page, '#height', /^[1-9]/);
   await says(page, '#events', /This page hears r2 again/);
+  await says(page, '#health', /Healthy/);
+  assert.doesNotMatch(await page.evaluate(() => [...window.cards].join()), /Halted|ask the member/);
   assert.doesNotMatch(await page.textContent('#events'), /no longer arrive|fallen silent/);
   for (const kinds of Object.values(await outages(page))) assert.deepEqual([...new Set(kinds)], ['unknown']);
 }
@@ -50,6 +58,8 @@ test('a freeze of the serving node is shown as a gap, and accuses nobody', { ski
   try {
     await assertKnowsNothing(page, 'r2');
     await cluster.commit();
+    // Only then does the node wake up without links.
+    await visit(cluster.address(0), {}, (other) => says(other, '#findings', /r2: not connected/));
   } finally {
     cluster.signal(SERVER, 'SIGCONT');
   }

@@ -50,7 +50,7 @@ test("a member's page survives a restart of its node, and asks for the token onc
 test("a member's page names the member whose replica is down", { skip }, () => visit(withToken('alpha'), REMOTE, async (page) => {
   await says(page, '#verdict', /^Healthy$/);
   await kill('gamma');
-  await says(page, '#findings', /^r3 \(gamma\): not connected; ask its member/);
+  await says(page, '#findings', /^r3 \(gamma\): not connected; ask the member/);
   assert.equal(await page.title(), 'Degraded · r0 (alpha) · local · HotStuff');
   await shoot(page, 'owner');
 }));

@@ -10,7 +10,7 @@ const MOST = 64;
 // The sentences are as long as a real node's, because the layout must hold them.
 const DISCONNECTED = {
   code: 'disconnected', text: 'not connected', failsReadiness: true,
-  nextStep: 'ask its member to check the process, its log and the network',
+  nextStep: 'ask the member to check the process, its log and the network',
 };
 const VERDICTS = {
   healthy: { headline: 'Healthy', commits: true, text: 'commands commit, and the chain tolerates 1 more fault', nextStep: null },

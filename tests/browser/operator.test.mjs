@@ -23,7 +23,7 @@ test('the top of the page follows the health of the cluster, and withdraws its v
     await says(page, '#what', /chain settlement$/);
     await says(page, '#requests', /Pay1,2003001 tooLate/);
     node.kill(3);
-    await says(page, '#health', /Degraded.*\s+Commands commit, but.*\s+Next step: tell the members.*\s+r3: not connected; ask its member/);
+    await says(page, '#health', /Degraded.*\s+Commands commit, but.*\s+Next step: tell the members.*\s+r3: not connected; ask the member/);
     await says(page, '#tolerates', /^0 of 1$/);
     node.kill(2);
     await says(page, '#health', /Halted.*\s+Commands do not commit.*\s+Next step: see the manual\.\s+r2 and r3: not connected/);

@@ -131,6 +131,9 @@ internal sealed record NodeReport(NodeStatus Status, Holdings? Holdings)
     /// <summary>Those of the <see cref="Connected"/> peers that send protocol messages.</summary>
     internal IReadOnlySet<ReplicaId> Heard { get; init; } = ReadOnlySet<ReplicaId>.Empty;
 
+    /// <summary>Whether the node heard nobody moments ago, so that its other links may still be coming up.</summary>
+    internal bool HasJustJoined { get; init; }
+
     /// <summary>The peers that are present, but in another history.</summary>
     internal IReadOnlySet<ReplicaId> Foreign { get; init; } = ReadOnlySet<ReplicaId>.Empty;
 

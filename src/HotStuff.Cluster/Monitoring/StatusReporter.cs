@@ -18,9 +18,11 @@ internal sealed class StatusReporter(
     NodeShutdown shutdown)
 {
     private static readonly TimeSpan AnswerBound = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan JoiningTime = TimeSpan.FromSeconds(3);
 
     private readonly long _started = opened.Runtime.Time.GetTimestamp();
     private readonly CommitWatch _commits = new(opened.Runtime.Time);
+    private long _aloneAt = opened.Runtime.Time.GetTimestamp();
 
     public async Task<NodeReport> ReportAsync(bool withDigest, CancellationToken cancellation) =>
         ReportOf(await AskAsync(withDigest, cancellation)) with { Silences = actors.Counters.Peers.Silences(opened.Runtime.Time) };
@@ -66,11 +68,15 @@ internal sealed class StatusReporter(
     {
         var (links, time) = (inquiry.Peers.Links.ToList(), opened.Runtime.Time);
         var connected = links.Where(IsReached).Select(link => link.Address.Replica).ToHashSet();
+        var heard = connected.Where(peer => !actors.Counters.Peers.IsSilent(peer, links.Count, time)).ToHashSet();
+        if (heard.Count == 0)
+            Volatile.Write(ref _aloneAt, time.GetTimestamp());
         var report = new NodeReport(Describe(inquiry), inquiry.Holdings)
         {
             Protocol = inquiry.Replica,
             Connected = connected,
-            Heard = connected.Where(peer => !actors.Counters.Peers.IsSilent(peer, links.Count, time)).ToHashSet(),
+            Heard = heard,
+            HasJustJoined = heard.Count > 0 && time.GetElapsedTime(Volatile.Read(ref _aloneAt)) < JoiningTime,
             Foreign = links.Where(link => link is { IsPresent: true, IsForeign: true }).Select(link => link.Address.Replica).ToHashSet(),
             Busy = inquiry.Busy,
             Storage = inquiry.Storage,

@@ -36,6 +36,25 @@ public sealed class NodeHealthTests : IAsyncLifetime
         NodeHealth.Of(_node, SampleNode.WithPeers(Report, [0, 4, 5])) is { Findings: [{ Code: SilentPeers }], Verdict.Code: VerdictCode.NoQuorum });
 
     [Theory]
+    [InlineData(false, new int[0], new int[0])]
+    [InlineData(false, new int[0], new[] { 0, 2, 3 })]
+    [InlineData(true, new[] { 0 }, new int[0])]
+    [InlineData(true, new[] { 0, 2 }, new[] { 3 })]
+    public void A_node_that_may_be_cut_off_blames_nobody_and_claims_no_halt(bool hasJustJoined, int[] heard, int[] silent)
+    {
+        var health = NodeHealth.Of(_node, SampleNode.WithPeers(Report, heard, silent) with { HasJustJoined = hasJustJoined });
+
+        Assert.Equal((VerdictCode.Unknown, null), (health.Verdict.Code, health.Verdict.Commits));
+        var aboutOthers = health.Validators.Where(one => one.Replica != _node.Self).SelectMany(one => one.Findings).ToList();
+        Assert.Equal(3 - heard.Length, aboutOthers.Count);
+        Assert.All(aboutOthers, finding => Assert.Equal("not heard by this replica, which may be cut off", $"{finding}"));
+    }
+
+    [Fact]
+    public void A_node_that_has_just_joined_is_healthy_once_it_hears_everybody() => Assert.Equal(
+        VerdictCode.Healthy, NodeHealth.Of(_node, SampleNode.WithPeers(Report, [0, 2, 3]) with { HasJustJoined = true }).Verdict.Code);
+
+    [Theory]
     [InlineData(108, 109, true)]
     [InlineData(109, 11, false)]
     [InlineData(9, 110, false)]

@@ -46,7 +46,7 @@ public sealed class ApiTests
               "text":"commands commit, but one more fault can halt the chain",
               "nextStep":"tell the members of the faulty replicas, and keep the other replicas running","tolerates":0,"replicas":[
               {"id":0,"name":"r0","state":"disconnected","silentS":75,"slow":false,"findings":[{"code":"disconnected","text":"not connected",
-              "nextStep":"ask its member to check the process, its log and the network","failsReadiness":true}]},
+              "nextStep":"ask the member to check the process, its log and the network","failsReadiness":true}]},
               {"id":1,"name":"r1","state":"working","silentS":null,"slow":false,"findings":[]},
               {"id":2,"name":"r2","state":"working","silentS":null,"slow":false,"findings":[]},
               {"id":3,"name":"r3","state":"working","silentS":null,"slow":false,"findings":[]}

@@ -103,8 +103,10 @@ internal static class HealthTable
             "the chain now has a response quota, which can fill the memory",
             "restart this replica to move its state to disk"),
 
-        (Disconnected, _, _, _) => new(Impact.Out, "not connected", "ask its member to check the process, its log and the network"),
-        (Silent, _, _, _) => new(Impact.Out, "connected, but silent", "ask its member whether it is paused or hangs"),
+        // The number of unheard validators is given only if the fault may be with the replica that reports them.
+        (Disconnected or Silent, not null, _, _) => new(Impact.Unseen, "not heard by this replica, which may be cut off"),
+        (Disconnected, _, _, _) => new(Impact.Out, "not connected", "ask the member to check the process, its log and the network"),
+        (Silent, _, _, _) => new(Impact.Out, "connected, but silent", "ask the member whether its node is paused or hangs"),
         (Equivocated, _, _, _) => new(
             Impact.Distrusted, "signed conflicting messages", "see \"A replica contradicted itself\" in docs/operate/troubleshooting.md"),
         (Slow, _, _, _) => new(Impact.Notice, "slow as a leader", "see \"A replica is slow\" in docs/operate/troubleshooting.md"),

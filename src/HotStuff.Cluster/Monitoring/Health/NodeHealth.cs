@@ -34,7 +34,13 @@ internal sealed class NodeHealth(NodeFacts facts)
     /// <remarks>All replicas run the same commands, so those that are stuck here count as stuck everywhere.</remarks>
     public Verdict Verdict => field ??= Verdict.Of(
         facts.Epoch.Committee,
-        [.. Validators.Select(one => (IReadOnlyList<Finding>)[.. one.Findings, .. Findings.Where(own => own.Impact == Impact.Stuck)])]);
+        [.. Validators.Select(one => (IReadOnlyList<Finding>)[.. one.Findings, .. Findings.Where(own => own.Impact == Impact.Stuck)])],
+        MayBeCutOff);
+
+    private int Unheard => facts.Epoch.Committee.Validators.Count(one => one != facts.Self && Report?.Heard.Contains(one) != true);
+
+    /// <summary>Whether the fault may be its own: those that the node does not hear are a quorum, or it has just joined.</summary>
+    private bool MayBeCutOff => Unheard >= facts.Epoch.Committee.Quorum || (Unheard > 0 && Report?.HasJustJoined == true);
 
     public static NodeHealth Of(IOperatedNode node, NodeReport? report) => new(NodeFacts.Of(node, report));
 
@@ -128,7 +134,7 @@ internal sealed class NodeHealth(NodeFacts facts)
             .. validator == facts.Self ? Findings : [],
             validator == facts.Self || Report?.Heard.Contains(validator) == true ? null
                 : Report?.Foreign.Contains(validator) == true ? new(OtherHistory)
-                : new(Report?.Connected.Contains(validator) == true ? Silent : Disconnected),
+                : new(Report?.Connected.Contains(validator) == true ? Silent : Disconnected, MayBeCutOff ? Unheard : null),
             Report?.Status.Equivocators.Contains(validator) == true ? new(Equivocated) : null,
             Report?.Status.SlowValidators.Contains(validator) == true ? new(Slow) : null,
         ];

@@ -1,5 +1,6 @@
 import { compact } from './charts.js';
 import { byId, setText } from './element.js';
+import { faultOf } from './health.js';
 import { nameOf, number } from './words.js';
 
 const STATES = {
@@ -56,7 +57,6 @@ export class Figures {
   #faultOf(leader, node) {
     const { head, isLive, follows } = this.player;
     if (!isLive) return this.history.byId.get(leader)?.outageAt(head)?.kind;
-    const state = follows ? node?.health.replicas.find(({ id }) => id === leader)?.state : undefined;
-    return state === 'working' ? undefined : state?.replace('notReady', 'not ready');
+    return follows ? faultOf(node, leader)?.replace('notReady', 'not ready') : undefined;
   }
 }

@@ -19,6 +19,12 @@ const INTERRUPTIONS = {
   rejected: (node, detail) => [`the request of this page to ${node} was rejected: ${detail}`, "wait, or run 'hotstuff status'"],
 };
 
+/** A validator's state, if the serving node knows that it is faulty. @param {?object} node that node's status @param {number} replica */
+export function faultOf(node, replica) {
+  const state = node?.health.replicas.find(({ id }) => id === replica)?.state;
+  return state === 'working' || node?.health.verdict === 'unknown' ? undefined : state;
+}
+
 /** The verdict at the top of the live page. It comes from the serving node alone, never from the unsigned frames of other replicas. */
 export class Health {
   constructor() {

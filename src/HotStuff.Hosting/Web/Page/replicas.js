@@ -1,4 +1,5 @@
 import { byId, setRows, setText } from './element.js';
+import { faultOf } from './health.js';
 import { duration, idOf, list, nameOf, number } from './words.js';
 
 /** The table of replicas. It shows their own reports if any arrive, and otherwise what the serving node has seen of each. */
@@ -36,7 +37,7 @@ export class Replicas {
     }));
     history.cluster.replicas.forEach(({ id }, row) => {
       // Like the verdict, the highlight of a live page ignores unsigned reports.
-      const isFaulty = player.isLive ? (seenOf(id)?.state ?? 'working') !== 'working' : Boolean(history.byId.get(id).outageAt(player.head));
+      const isFaulty = player.isLive ? faultOf(node, id) !== undefined : Boolean(history.byId.get(id).outageAt(player.head));
       byId('replicas').children[row].classList.toggle('faulty', isFaulty);
     });
     setText(byId('unreported'), node ? whyUnreported(node, history) : '');
