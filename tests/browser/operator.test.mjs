@@ -147,6 +147,19 @@ test('the narration names no culprit and no collector that the page has not seen
   });
 });
 
+test('a view change without a reported timeout does not count idle time as waiting', { skip }, async () => {
+  await watch({}, async (page) => {
+    const told = await page.evaluate(async () => {
+      const history = new (await import('/history.js')).History({ quorum: 3, protocol: 'chained', replicas: [{ id: 0, name: 'r0' }] });
+      const narration = new (await import('/narration.js')).Narration(history);
+      narration.occurrence({ at: 0, kind: 'entered', replica: 0, view: 5, other: 1 });
+      narration.occurrence({ at: 20_000, kind: 'viewChanged', replica: 0, view: 6, other: 2 });
+      return narration.sentences.items.at(-1).text;
+    });
+    assert.match(told, /Then a quorum complained/);
+  });
+});
+
 test("a first frame that arrived late does not reorder a replica's views", { skip }, async () => {
   await watch({}, async (page) => {
     const views = await page.evaluate(async () => {

@@ -12,7 +12,6 @@ internal static class HealthTable
 
     private const string BlankManual = "\"A replica has no data\" in docs/operate/disk-failures.md";
     private const string DivergedManual = "\"The state machine is not deterministic\" in docs/operate/faulty-rules.md";
-    private const string Pbm = "hotstuff pbm --dir OPERATOR_FOLDER hotstuff";
     private const string CheckPorts = "check those ports and the firewalls";
     private const string SynchronizeClocks = "either side may be wrong, so synchronize all clocks";
 
@@ -30,7 +29,7 @@ internal static class HealthTable
         (NotRunning, _, _, _) => new(Impact.Out, "not running", "read the end of the log"),
         (Starting, _, _, _) => new(Impact.Out, "starting"),
         (Stopping, _, _, _) => new(Impact.Out, "stopping"),
-        (Paused, _, _, _) => new(Impact.Out, "an operator paused it", $"continue with '{Pbm} resume'"),
+        (Paused, _, _, _) => new(Impact.Out, "an operator paused it", "use pbm to send that node 'hotstuff resume'"),
         (NoSigner, _, _, var cause) => new(
             Impact.Out, $"waiting for the signer{Opt($": {cause}")}", "start it, or read the node's log if it runs"),
         (NoAnswer, (long)Refused.Types.Reason.WrongChain or (long)Refused.Types.Reason.WrongVersion, _, _) => new(
@@ -56,7 +55,7 @@ internal static class HealthTable
         (TooFewPeers, var connected, var needed, _) => new(
             Impact.Out,
             $"connected to too few replicas{Opt($" ({connected}, and needs {needed})")}",
-            $"start those that are down, or check the hosts, ports and firewalls of those that '{Pbm} peers' shows as missing"),
+            "start those that are down, or check their hosts, ports and firewalls; pbm's 'hotstuff peers' lists the links"),
         (SilentPeers, var heard, var needed, _) => new(
             Impact.Out,
             $"too many of the connected replicas are silent{Opt($" (hears {heard}, and needs {needed})")}",

@@ -4,7 +4,7 @@ import { list, nameOf } from './words.js';
 /** The node has no finding for a pause that another replica only claims. The step is that of the paused replica's own finding. */
 const CLAIMS_PAUSE = {
   text: 'reports that an operator paused it, which the verdict counts only once it is silent',
-  nextStep: "continue with 'hotstuff pbm --dir OPERATOR_FOLDER hotstuff resume'",
+  nextStep: "use pbm to send that node 'hotstuff resume'",
 };
 
 /** What the page says instead of a verdict, and the next step, for each kind of interruption. */
@@ -72,7 +72,9 @@ export class Health {
   /** Each finding with the replicas that have it, those of the serving replica first. */
   #findings({ id: self, health }) {
     const names = new Map();
-    for (const { id, findings } of [{ id: self, findings: health.findings }, ...health.replicas.filter(({ id }) => id !== self)]) {
+    // An observer is not among the validators.
+    const own = health.replicas.find(({ id }) => id === self) ?? { id: self, findings: health.findings };
+    for (const { id, findings } of [own, ...health.replicas.filter(({ id }) => id !== self)]) {
       const claimsPause = id !== self && this.history.byId.get(id)?.outage?.kind === 'paused';
       for (const { text, nextStep } of claimsPause ? [...findings, CLAIMS_PAUSE] : findings) {
         const line = nextStep ? `${text}; ${nextStep}.` : `${text}.`;

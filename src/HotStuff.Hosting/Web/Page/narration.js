@@ -170,7 +170,8 @@ export class Narration {
   #tellChange(failed, view, o) {
     const leader = failed.leader == null ? null : nameOf(failed.leader);
     const failure = leader ? `${leader} led view ${failed.number} and ${this.#failure(failed, o.at)}.` : `View ${failed.number} produced no certificate.`;
-    const waited = waitedFor(failed, failed.timedOut ?? o.at);
+    // Without a timeout, it is unknown how much of the view was idle.
+    const waited = failed.timedOut === undefined ? null : waitedFor(failed, failed.timedOut);
     const complainers = failed.complained.length > 0 ? list(failed.complained.toSorted((a, b) => a - b).map(nameOf)) : 'a quorum';
     const next = nameOf(view.leader ?? o.other);
     const certifier = failed.certifier == null ? null : nameOf(failed.certifier);
