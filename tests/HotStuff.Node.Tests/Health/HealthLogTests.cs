@@ -41,6 +41,29 @@ public sealed class HealthLogTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
+    public async Task A_check_that_is_late_is_not_followed_by_another_at_once()
+    {
+        await using var node = Web.Tests.SampleNode.Create();
+        var (time, asked, answer) = (new ManualTime(), new TaskCompletionSource(), new TaskCompletionSource<NodeReport>());
+        node.Pause();
+        node.Answer = _ =>
+        {
+            asked.TrySetResult();
+            return answer.Task;
+        };
+        using var stop = new CancellationTokenSource();
+        var running = new HealthLog(new NodeObserver(node, time), Sys.Log, time).RunAsync(stop.Token);
+        time.Advance(HealthLog.Interval);
+        await asked.Task;
+
+        time.Advance(4 * HealthLog.Interval);
+
+        await EventFilter.Warning().ExpectAsync(0, 10 * Moment, () => Task.Run(() => answer.SetResult(node.Report!)));
+        await stop.CancelAsync();
+        await running;
+    }
+
+    [Fact]
     [Trait("Run", "long")]
     public async Task With_two_of_four_paused_no_replica_is_ready_in_its_log_for_its_operator_or_for_a_client()
     {

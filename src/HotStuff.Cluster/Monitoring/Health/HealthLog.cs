@@ -18,11 +18,14 @@ internal sealed class HealthLog(NodeObserver observer, ILoggingAdapter log, Time
 
     public async Task RunAsync(CancellationToken cancellation)
     {
-        using var timer = new PeriodicTimer(Interval, time);
         try
         {
-            while (await timer.WaitForNextTickAsync(cancellation))
+            while (true)
+            {
+                // After a freeze, a periodic timer would fire twice at once.
+                await Task.Delay(Interval, time, cancellation);
                 Note((await observer.CheckAsync().WaitAsync(cancellation)).Findings);
+            }
         }
         catch (OperationCanceledException)
         {
