@@ -18,11 +18,15 @@ internal static class BlankRecords
         return reading;
     }
 
+    // UnstoredState skips the types of .NET, which it recognizes by their namespace.
+    private static bool HasKnownFields(Type type) =>
+        type == typeof(object) || (CollectionTraits.IsOwn(type) && HasKnownFields(type.BaseType!));
+
     private static void StartBlank(JsonTypeInfo json)
     {
         if (json is not { Kind: JsonTypeInfoKind.Object, Type.IsValueType: false, Properties.Count: > 0 }
             || json.Properties.Any(member => member.AssociatedParameter is null || member.Set is null)
-            || !PlainRecords.IsPlain(json) || UnstoredState.Of(json) is not null)
+            || !HasKnownFields(json.Type) || !PlainRecords.IsPlain(json) || UnstoredState.Of(json) is not null)
         {
             return;
         }

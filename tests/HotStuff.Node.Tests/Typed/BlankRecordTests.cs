@@ -41,6 +41,7 @@ public sealed class BlankRecordTests
         ReadsAlike<Initialized>();
         ReadsAlike<WithField>();
         ReadsAlike<WithoutSetter>();
+        ReadsAlike<System.Orders.Ticket>();
     }
 
     private static bool StartsBlank<T>() => TypedJson.ForReadingIn(new(1)).GetTypeInfo(typeof(T)).CreateObject is not null;
