@@ -23,8 +23,8 @@ internal enum VerdictCode
 /// <param name="Manual">The section of the manual that helps if commands do not commit.</param>
 internal sealed record Verdict(VerdictCode Code, int Working, int Tolerates, string Manual)
 {
-    /// <summary>Whether the code is unknown because the replica that judges hears too few others.</summary>
-    public bool IsCutOff { get; init; }
+    /// <summary>Whether one replica judges alone. It cannot tell a peer that is down from one that it cannot reach.</summary>
+    public bool IsOfOneReplica { get; init; }
 
     /// <summary>Whether commands commit; null if that is unknown.</summary>
     public bool? Commits => Code == VerdictCode.Unknown ? null : Code <= VerdictCode.Degraded;
@@ -33,9 +33,10 @@ internal sealed record Verdict(VerdictCode Code, int Working, int Tolerates, str
 
     public string Text => Code switch
     {
+        VerdictCode.NoQuorum when IsOfOneReplica => "commands do not commit, unless this replica is merely cut off from the missing ones",
         VerdictCode.NoQuorum => "commands do not commit, because too few replicas are ready",
         VerdictCode.Stalled => "commands do not run, although enough replicas are connected",
-        VerdictCode.Unknown when IsCutOff => "this replica hears too few others to tell whether commands commit",
+        VerdictCode.Unknown when IsOfOneReplica => "this replica cannot tell whether commands commit",
         VerdictCode.Unknown => "too few replicas answer or make progress, but none reports a halt",
         _ when Tolerates == 0 => "commands commit, but one more fault can halt the chain",
         _ => $"commands commit, and the chain tolerates {Tolerates} more {(Tolerates == 1 ? "fault" : "faults")}",
@@ -45,19 +46,18 @@ internal sealed record Verdict(VerdictCode Code, int Working, int Tolerates, str
     {
         VerdictCode.Healthy => null,
         VerdictCode.Degraded => "tell the members of the faulty replicas, and keep the other replicas running",
-        VerdictCode.Unknown when IsCutOff => "run 'hotstuff status', or open another replica's page",
+        VerdictCode.Unknown when IsOfOneReplica => "run 'hotstuff status', or open another replica's page",
         VerdictCode.Unknown => $"if that lasts, see {Manual}",
         _ => $"see {Manual}",
     };
 
     /// <summary>Takes the findings about each validator of the committee.</summary>
-    public static Verdict Of(Committee committee, IReadOnlyList<IReadOnlyList<Finding>> validators, bool isCutOff = false)
+    public static Verdict Of(Committee committee, IReadOnlyList<IReadOnlyList<Finding>> validators)
     {
         var worst = validators.Select(findings => findings.Select(finding => finding.Impact).DefaultIfEmpty(Impact.Notice).Max()).ToList();
         var (working, quorum) = (UpTo(Impact.Clients), committee.Quorum);
         var trusted = validators.Count(findings => !findings.Any(one => one.PreventsWork || one.Impact == Impact.Distrusted));
-        var code = isCutOff ? VerdictCode.Unknown
-            : trusted == validators.Count ? VerdictCode.Healthy
+        var code = trusted == validators.Count ? VerdictCode.Healthy
             : working >= quorum ? VerdictCode.Degraded
             : UpTo(Impact.Waiting) >= quorum || UpTo(Impact.Unseen) == validators.Count ? VerdictCode.Unknown
             : UpTo(Impact.Waiting) + worst.Count(impact => impact == Impact.Stuck) >= quorum ? VerdictCode.Stalled
@@ -67,7 +67,7 @@ internal sealed record Verdict(VerdictCode Code, int Working, int Tolerates, str
             .Where(halt => validators.Count(findings => findings.Any(finding => finding.Code == halt.Cause)) >= committee.OneHonest)
             .Select(halt => halt.Manual)
             .FirstOrDefault(HealthTable.HaltManual);
-        return new Verdict(code, working, Math.Max(0, trusted - quorum), manual) { IsCutOff = isCutOff };
+        return new Verdict(code, working, Math.Max(0, trusted - quorum), manual);
 
         int UpTo(Impact limit) => worst.Count(impact => impact <= limit);
     }

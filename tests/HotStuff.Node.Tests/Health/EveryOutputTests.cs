@@ -25,7 +25,7 @@ public sealed class EveryOutputTests : Akka.TestKit.Xunit2.TestKit
         [Stopping] = ("stopping", "degraded", report => report with { Status = report.Status with { IsStopping = true } }),
         [Paused] = ("an operator paused it", "degraded", report => report),
         [NoSigner] = ("waiting for the signer", "degraded", report => report),
-        [Removed] = ("removed from the chain", "degraded", report => report),
+        [Removed] = ("removed from the chain", "unknown", report => report),
         [NotInEpoch] = ("no validator of epoch 0", "healthy", report => SampleNode.WithPeers(report, [0, 1, 2, 3])),
         [Diverged] = ("at block 7", "degraded", report => report with { Status = report.Status with { DivergedAt = new Height(7) } }),
         [OtherHistory] = ("in another history", "unknown", report => SampleNode.WithPeers(report, [0]) with { Foreign = SampleNode.Set(2, 3) }),

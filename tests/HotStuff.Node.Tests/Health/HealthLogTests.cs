@@ -89,7 +89,7 @@ public sealed class HealthLogTests : Akka.TestKit.Xunit2.TestKit
         foreach (var (index, node) in nodes.Nodes)
         {
             var own = NodeHealth.Of(node, await node.ReportAsync(withDigest: false, CancellationToken.None));
-            Assert.Equal((index < 2 ? SilentPeers : Paused, status.Verdict.Text), (own.Findings[0].Code, own.Verdict.Text));
+            Assert.Equal((index < 2 ? SilentPeers : Paused, status.Verdict.Code), (own.Findings[0].Code, own.Verdict.Code));
             Assert.Equal(own.Findings[0], status.FindingsOf(node.Self, chain.Replicas[index])[0]);
         }
 

@@ -51,6 +51,10 @@ public sealed class NodeHealthTests : IAsyncLifetime
     }
 
     [Fact]
+    public void A_node_that_hears_no_quorum_admits_that_its_own_links_may_be_cut() => Assert.Contains(
+        "unless this replica is", NodeHealth.Of(_node, SampleNode.WithPeers(Report, [0])).Verdict.Text, StringComparison.Ordinal);
+
+    [Fact]
     public void A_node_that_has_just_joined_is_healthy_once_it_hears_everybody() => Assert.Equal(
         VerdictCode.Healthy, NodeHealth.Of(_node, SampleNode.WithPeers(Report, [0, 2, 3]) with { HasJustJoined = true }).Verdict.Code);
 

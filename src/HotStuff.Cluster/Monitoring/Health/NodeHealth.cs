@@ -31,11 +31,7 @@ internal sealed class NodeHealth(NodeFacts facts)
     public IReadOnlyList<(ReplicaId Replica, IReadOnlyList<Finding> Findings)> Validators =>
         field ??= [.. facts.Epoch.Committee.Validators.Select(validator => (validator, (IReadOnlyList<Finding>)[.. About(validator)]))];
 
-    /// <remarks>All replicas run the same commands, so those that are stuck here count as stuck everywhere.</remarks>
-    public Verdict Verdict => field ??= Verdict.Of(
-        facts.Epoch.Committee,
-        [.. Validators.Select(one => (IReadOnlyList<Finding>)[.. one.Findings, .. Findings.Where(own => own.Impact == Impact.Stuck)])],
-        MayBeCutOff);
+    public Verdict Verdict => field ??= Judge();
 
     private int Unheard => facts.Epoch.Committee.Validators.Count(one => one != facts.Self && Report?.Heard.Contains(one) != true);
 
@@ -126,6 +122,14 @@ internal sealed class NodeHealth(NodeFacts facts)
     private static bool IsStarting(NodeReport report) => report.Protocol is null || report.Busy is { IsStarting: true };
 
     private static long Seconds(TimeSpan span) => (long)Math.Round(span.TotalSeconds);
+
+    private Verdict Judge()
+    {
+        // All replicas run the same commands, so those that are stuck here count as stuck everywhere.
+        var stuck = Findings.Where(own => own.Impact == Impact.Stuck).ToList();
+        var seen = Verdict.Of(facts.Epoch.Committee, [.. Validators.Select(one => (IReadOnlyList<Finding>)[.. one.Findings, .. stuck])]);
+        return seen with { Code = MayBeCutOff || facts.IsRemoved ? VerdictCode.Unknown : seen.Code, IsOfOneReplica = true };
+    }
 
     private IEnumerable<Finding> About(ReplicaId validator)
     {
