@@ -150,8 +150,8 @@ public static class HotStuffServiceCollectionExtensions
             return;
         services.AddSingleton<HostedGrant>().AddHostedService(provider => provider.GetRequiredService<HostedGrant>());
         services.AddSingleton<ClientHealth>();
-        AddCheck("hotstuff-grant", client => new(ReplicaCondition.ClientDenied, client.WhyDeniedAsync));
-        AddCheck("hotstuff-connections", client => new(ReplicaCondition.ClientCutOff, client.WhyCutOffAsync));
+        AddCheck("hotstuff-grant", ClientHealthCheck.OfGrant);
+        AddCheck("hotstuff-connections", ClientHealthCheck.OfConnections);
 
         // Mapping an endpoint reads these options. That must not create the client, because an offline run has no genesis file.
         void AddCheck(string name, Func<ClientHealth, ClientHealthCheck> create) =>

@@ -14,7 +14,7 @@ internal sealed class GrantCheck(ReconnectingClient client, ClientCredentials cr
 
     private readonly Lock _lock = new();
     private readonly TimeProvider _time = credentials.File.Time;
-    private (Task Done, long At)? _asked;
+    private (Task Done, ClientGrant Grant, long At)? _asked;
     private (ClientGrant? Grant, string? Denial) _verdict;
 
     /// <summary>Null for a client without a grant.</summary>
@@ -35,8 +35,8 @@ internal sealed class GrantCheck(ReconnectingClient client, ClientCredentials cr
         Task asked;
         lock (_lock)
         {
-            if (_asked is not var (done, at) || (done.IsCompleted && _time.GetElapsedTime(at) >= Interval))
-                _asked = (AskAsync(grant), _time.GetTimestamp());
+            if (_asked is not var (done, about, at) || (done.IsCompleted && (about != grant || _time.GetElapsedTime(at) >= Interval)))
+                _asked = (AskAsync(grant), grant, _time.GetTimestamp());
             asked = _asked.Value.Done;
         }
 

@@ -16,7 +16,8 @@ namespace HotStuff.Hosting.Tests;
 [Collection(nameof(Alone))]
 public sealed class GrantTests : IDisposable
 {
-    private const string Revoked = "the host's client has no valid grant: the rights of shop were revoked; give the host a new grant";
+    private const string Revoked =
+        "the host's client has no valid grant: the rights of shop were revoked; give it a new grant, and after a revocation also a new key";
 
     private static readonly TimeSpan Poll = TimeSpan.FromSeconds(30);
 
@@ -150,6 +151,14 @@ public sealed class GrantTests : IDisposable
         await client.SubmitAsync(RightsCommand.Revoke(_first.ClientKey.Span)).Soon();
         _time.Advance(Poll);
         await Eventually.Holds(async () => await ProblemAsync(host) == Revoked);
+
+        // A new grant for the same key does not help, not even until the next regular check.
+        var renewed = WriteGrant(days: 30);
+        _time.Advance(Poll - TimeSpan.FromSeconds(1));
+        Assert.Equal(Revoked, await ProblemAsync(host));
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.NotNull(await ProblemAsync(host));
+        Assert.Equal(renewed, _credentials.Grant);
 
         File.Delete(KeyPath);
         WriteGrant(days: 365);

@@ -116,7 +116,9 @@ public sealed class ObserverHostTests
         await chain.StartObserverAsync(builder => builder.Configuration["HotStuffClient:OverallTimeout"] = "200 ms");
 
         await AssertFailsAsync(chain.Observer.ReadAsync(Pallet), ClientFailure.ReplicaUnavailable, "has not caught up");
-        Assert.Equal(HealthStatus.Unhealthy, (await chain.HealthAsync()).Status);
+        var health = await chain.HealthAsync();
+        Assert.Equal(HealthStatus.Unhealthy, health.Status);
+        Assert.DoesNotContain("grant", health.Text, StringComparison.Ordinal);
         var copy = new TableCopy();
         var copying = copy.FollowAsync(chain.Observer.Client, update => update.IsConsistent);
         await chain.Cluster.StartAsync(0);

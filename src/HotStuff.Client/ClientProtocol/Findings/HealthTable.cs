@@ -13,6 +13,7 @@ internal static class HealthTable
     private const string BlankManual = "\"A replica has no data\" in docs/operate/disk-failures.md";
     private const string DivergedManual = "\"The state machine is not deterministic\" in docs/operate/faulty-rules.md";
     private const string CheckPorts = "check those ports and the firewalls";
+    private const string GiveGrant = "give it a new grant, and after a revocation also a new key";
     private const string SynchronizeClocks = "either side may be wrong, so synchronize all clocks";
 
     /// <summary>The causes of a halt that have their own section in the manual, the most specific first.</summary>
@@ -86,11 +87,9 @@ internal static class HealthTable
             Impact.Stuck,
             $"commands {Opt($"have waited for {seconds} s") ?? "are waiting"}, and nothing was committed",
             "check the network and all clocks"),
-        (GatewayDenied, _, _, var cause) => new(
-            Impact.Clients, $"its HTTP gateway has no valid grant{Opt($": {cause}")}", "give the gateway a new grant"),
+        (GatewayDenied, _, _, var cause) => new(Impact.Clients, $"its HTTP gateway has no valid grant{Opt($": {cause}")}", GiveGrant),
         (GatewayCutOff, _, _, _) => new(Impact.Clients, "its HTTP gateway reaches too few replicas on their client ports", CheckPorts),
-        (ClientDenied, _, _, var cause) => new(
-            Impact.Clients, $"the host's client has no valid grant{Opt($": {cause}")}", "give the host a new grant"),
+        (ClientDenied, _, _, var cause) => new(Impact.Clients, $"the host's client has no valid grant{Opt($": {cause}")}", GiveGrant),
         (ClientCutOff, _, _, var cause) => new(
             Impact.Clients, $"the host's client reaches too few replicas on their client ports{Opt($": {cause}")}", CheckPorts),
         (ResponsesNearlyFull, var used, var limit, var share) => new(
@@ -113,6 +112,7 @@ internal static class HealthTable
             Impact.Notice, $"the clock {(ahead is { } s ? $"is at least {Offset(s)}" : "differs from")} this machine's", SynchronizeClocks),
         (NewValidator, var epoch, _, _) => new(
             Impact.Notice, $"a new validator{Opt($" in epoch {epoch}")}", "if it has never run, start it with that epoch's file"),
+        (Unreadable, _, _, var cause) => new(Impact.Clients, cause ?? "the host cannot read its replica"),
         _ => new(Impact.Out, "not ready", "the log says why"),
     };
 

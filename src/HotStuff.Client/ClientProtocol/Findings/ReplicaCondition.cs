@@ -45,4 +45,7 @@ internal enum ReplicaCondition
     Slow = 43,
     ClockDiffers = 44,
     NewValidator = 45,
+
+    /// <summary>Only an observer's host finds this. Its replica's own findings name the cause in the other outputs.</summary>
+    Unreadable = 60,
 }
