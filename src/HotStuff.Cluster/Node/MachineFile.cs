@@ -93,6 +93,6 @@ internal sealed class MachineFile
         if (lines.SequenceEqual(_lines, StringComparer.Ordinal))
             return;
         Directory.CreateDirectory(_directory);
-        ConfigurationFile.Replace(_path, Encoding.UTF8.GetBytes(string.Join('\n', lines)));
+        ConfigurationFile.ReplaceOwn(_path, Encoding.UTF8.GetBytes(string.Join('\n', lines)));
     }
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using HotStuff.Consensus;
 
 namespace HotStuff.Configuration.Tests;
@@ -34,6 +35,16 @@ public sealed class FirstStartTests : IDisposable
         Assert.True(File.Exists(_directory.File("replica-0.key.first-start")));
 
         Assert.Equal((true, false, false), (TakeFrom(KeyFile), TakeFrom(KeyFile), _keys.FirstStart.Take()));
+    }
+
+    [Fact]
+    public void The_mark_of_another_chain_is_replaced_although_it_is_private_and_looks_like_a_token()
+    {
+        ConfigurationFile.CreateSecret(_directory.File("replica-0.key.first-start"), Encoding.UTF8.GetBytes($"{Digest.Of([1])}\n"));
+
+        ReplicaKeyFile.Save(KeyFile, _keys);
+
+        Assert.True(TakeFrom(KeyFile));
     }
 
     [Fact]

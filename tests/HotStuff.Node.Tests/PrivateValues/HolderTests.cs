@@ -114,7 +114,7 @@ public sealed class HolderTests : IAsyncLifetime
         Assert.Empty(_world.PlacesOf(_secret));
     }
 
-    [Fact]
+    [PlatformFact(Needs.Ecdsa)]
     public async Task Over_https_a_member_gets_only_its_own_values_and_a_stranger_no_connection()
     {
         _alpha = await _world.StartAsync("alpha", Https());

@@ -32,6 +32,17 @@ public sealed class MachineNameTests : IDisposable
     }
 
     [Fact]
+    public void A_long_name_that_a_restore_has_left_in_a_private_file_is_not_mistaken_for_a_token()
+    {
+        Directory.CreateDirectory(Data);
+        Configuration.ConfigurationFile.CreateSecret(NameFile, "wholesale-settlement"u8.ToArray());
+
+        new MachineFile(Data).Record(new Wholesale());
+
+        Assert.Contains("the class Wholesale", File.ReadAllText(NameFile), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_named_chain_rejects_another_program_before_it_creates_data()
     {
         await KeygenAsync("--machine shop --state-machine-version 1");
@@ -207,6 +218,11 @@ public sealed class MachineNameTests : IDisposable
     }
 
     public sealed class RenamedShop : Shop;
+
+    private sealed class Wholesale : Shop
+    {
+        public override string StateMachineName => "wholesale-settlement";
+    }
 
     private sealed class HTTPLog_V2 : Shop;
 

@@ -63,7 +63,7 @@ internal sealed class MemberKey
         if (_share is not null)
             json["shareSecret"] = _share.Encode();
         ConfigurationFile.CreateSecret(path, GenesisFile.ToBytes(json));
-        ConfigurationFile.Replace(MarksOf(_file = path), ReadOnlyMemory<byte>.Empty);
+        ConfigurationFile.ReplaceOwn(MarksOf(_file = path), ReadOnlyMemory<byte>.Empty);
     }
 
     /// <summary>Writes the key file of this owner's replica on a chain. For a threshold scheme, the ceremony has written it.</summary>
@@ -117,7 +117,7 @@ internal sealed class MemberKey
         var given = File.Exists(marks) ? ConfigurationFile.ReadText(marks, MaxFileBytes) : null;
         if (given is null || given.Contains(line, StringComparison.Ordinal))
             return keys;
-        ConfigurationFile.Replace(marks, Encoding.UTF8.GetBytes($"{given}{line}\n"));
+        ConfigurationFile.ReplaceOwn(marks, Encoding.UTF8.GetBytes($"{given}{line}\n"));
         return keys.OfNewReplica();
     }
 

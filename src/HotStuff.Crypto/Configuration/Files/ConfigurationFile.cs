@@ -35,9 +35,15 @@ internal static class ConfigurationFile
     /// Replaces a file atomically and durably, following links, unless it holds a secret. Pipes, devices and bind mounts are written in
     /// place.
     /// </summary>
-    public static void Replace(string path, ReadOnlyMemory<byte> content) => Try(path, "write", () =>
+    public static void Replace(string path, ReadOnlyMemory<byte> content)
     {
-        SecretFiles.RefuseToOverwrite(path);
+        Try(path, "write", () => SecretFiles.RefuseToOverwrite(path));
+        ReplaceOwn(path, content);
+    }
+
+    /// <summary>The same for a file whose name no user chooses. It may look like a token, as a hash or a long name does.</summary>
+    public static void ReplaceOwn(string path, ReadOnlyMemory<byte> content) => Try(path, "write", () =>
+    {
         if (IsPipe(path) || !TryReplace(TargetOf(path), content))
             WriteInto(path, content);
     });

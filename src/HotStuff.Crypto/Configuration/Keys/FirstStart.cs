@@ -41,7 +41,7 @@ internal sealed class FirstStart(ChainId chain, ReplicaId replica)
         lock (_gate)
         {
             _folder = FolderOf(file);
-            ConfigurationFile.Replace(Path.Combine(_folder, FileNameOf(replica)), Encoding.UTF8.GetBytes($"{chain.Hash}\n"));
+            ConfigurationFile.ReplaceOwn(Path.Combine(_folder, FileNameOf(replica)), Encoding.UTF8.GetBytes($"{chain.Hash}\n"));
         }
     }
 
