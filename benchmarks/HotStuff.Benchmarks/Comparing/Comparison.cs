@@ -10,12 +10,15 @@ namespace HotStuff.Benchmarks;
 /// <summary><c>compare</c>: measures a typed service, the engine and the key-value store in turn with etcd. See compare.sh.</summary>
 internal sealed class Comparison(ComparisonOptions options, CancellationToken cancellation)
 {
-    private static readonly (string Name, string Unit, Func<Contender, Func<int, Task>> Request, int Callers)[] Throughputs =
+    // A short round would miss the write batches of the state on disk.
+    private static readonly TimeSpan WriteRound = TimeSpan.FromSeconds(20);
+
+    private static readonly (string Name, string Unit, Func<Contender, Func<int, Task>> Request, int Callers, TimeSpan? Round)[] Throughputs =
     [
-        ("HTTP `POST`, 64 connections", "requests", one => one.WriteByHttpAsync, 64),
-        ("HTTP `GET`, 64 connections", "requests", one => one.ReadByHttpAsync, 64),
-        ("`SendAsync`, 2,000 in flight", "commands", one => one.WriteAsync, Contender.Rows),
-        ("`QueryAsync`, 64 in flight", "queries", one => one.QueryAsync, 64),
+        ("HTTP `POST`, 64 connections", "requests", one => one.WriteByHttpAsync, 64, WriteRound),
+        ("HTTP `GET`, 64 connections", "requests", one => one.ReadByHttpAsync, 64, null),
+        ("`SendAsync`, 2,000 in flight", "commands", one => one.WriteAsync, Contender.Rows, WriteRound),
+        ("`QueryAsync`, 64 in flight", "queries", one => one.QueryAsync, 64, null),
     ];
 
     private readonly ComparisonTable _table = new();
@@ -111,9 +114,9 @@ internal sealed class Comparison(ComparisonOptions options, CancellationToken ca
         await _loads.ThroughputAsync(service.ReadByHttpAsync, 64, TimeSpan.FromSeconds(10));
         for (var round = 0; round < options.Rounds; round++)
         {
-            foreach (var (name, unit, request, callers) in Throughputs)
+            foreach (var (name, unit, request, callers, duration) in Throughputs)
             {
-                var ours = await _loads.CostAsync(service.Servers, request(service), callers);
+                var ours = await _loads.CostAsync(service.Servers, request(service), callers, duration);
                 Add(name, unit, ours, etcd is null ? null : await _loads.CostAsync(etcd.Servers, request(etcd), callers));
             }
 
@@ -134,11 +137,10 @@ internal sealed class Comparison(ComparisonOptions options, CancellationToken ca
         await _loads.ThroughputAsync(service.PayAsync, 64, TimeSpan.FromSeconds(options.Sustain));
         for (var round = 0; round < options.Rounds; round++)
         {
-            // A short round would miss the write batches of the state on disk.
             Add(
                 "Settlement with every safeguard, 64 connections",
                 "requests",
-                await _loads.CostAsync(service.Servers, service.PayAsync, 64, TimeSpan.FromSeconds(20)),
+                await _loads.CostAsync(service.Servers, service.PayAsync, 64, WriteRound),
                 etcd is null ? null : await _loads.CostAsync(etcd.Servers, etcd.WriteByHttpAsync, 64));
         }
     }
