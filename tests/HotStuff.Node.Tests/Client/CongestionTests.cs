@@ -87,6 +87,7 @@ public sealed class CongestionTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task After_a_reconnect_a_batch_is_retried_without_its_earlier_backoff()
     {
         await using var cluster = await FakeCluster.StartAsync();

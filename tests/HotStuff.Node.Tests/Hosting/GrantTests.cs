@@ -84,6 +84,7 @@ public sealed class GrantTests : IDisposable
     }
 
     [Theory]
+    [Trait("Run", "long")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_host_without_a_replica_reports_an_expired_grant(bool isWrapped)

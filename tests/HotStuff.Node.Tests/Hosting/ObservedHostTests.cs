@@ -20,6 +20,7 @@ public sealed class ObservedHostTests : IDisposable
     public void Dispose() => _chain.Dispose();
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task Health_says_whether_the_replica_runs_and_whether_it_is_ready()
     {
         using var host = _chain.Host(services: services => services.AddHealthChecks().AddHotStuffReplica());

@@ -68,6 +68,7 @@ public sealed class CommandSecurityTests : IDisposable
     }
 
     [PlatformFact(Needs.Ecdsa)]
+    [Trait("Run", "long")]
     public async Task Issuer_URLs_in_a_certificate_are_never_fetched()
     {
         using var address = new IssuerAddress();

@@ -72,6 +72,7 @@ public sealed class DirectoryTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_second_host_with_the_same_backup_leaves_it_alone_until_the_first_is_gone()
     {
         PrivateValue value = null!;

@@ -83,6 +83,7 @@ public sealed class HolderTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task More_withheld_values_than_a_page_has_block_no_later_one()
     {
         await Task.WhenAll(Enumerable.Range(0, 70).Select(_ => _alpha.ShareAsync(_secret, "beta", ValueRow.SmallBytes + 1)));

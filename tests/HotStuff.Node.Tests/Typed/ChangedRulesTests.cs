@@ -21,6 +21,7 @@ public sealed class ChangedRulesTests : IDisposable
     public void Dispose() => _files.Dispose();
 
     [Theory]
+    [Trait("Run", "long")]
     [InlineData("disk", false)]
     [InlineData("disk", true)]
     [InlineData("memory", true)]
@@ -103,6 +104,7 @@ public sealed class ChangedRulesTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task Offline_commands_stop_at_the_block_that_a_program_changes_unless_they_ignore_the_checksums()
     {
         await using var cluster = await CreateAsync<Shop>("memory");
@@ -131,6 +133,7 @@ public sealed class ChangedRulesTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_restored_replica_stops_at_a_changed_rule_and_a_false_copy_beside_an_honest_one_stops_nothing()
     {
         await using var cluster = await CreateAsync<Shop>("memory");
@@ -165,6 +168,7 @@ public sealed class ChangedRulesTests : IDisposable
     }
 
     [Theory]
+    [Trait("Run", "long")]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_drill_and_a_rehearsal_move_the_state_to_disk_and_leave_the_copy_unchanged(bool isPaged)
@@ -193,6 +197,7 @@ public sealed class ChangedRulesTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_brief_rehearsal_describes_only_the_block_that_differs_and_notices_a_program_that_is_not_deterministic()
     {
         await using var cluster = await CreateAsync<Shop>("memory");

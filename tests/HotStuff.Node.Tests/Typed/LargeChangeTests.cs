@@ -9,6 +9,7 @@ public sealed class LargeChangeTests
     private readonly Shelves _shelves = new();
 
     [Theory]
+    [Trait("Run", "long")]
     [InlineData(12_000, 200)]
     [InlineData(1, 2_000_000)]
     [InlineData(3, 7_000_000)]
@@ -88,6 +89,7 @@ public sealed class LargeChangeTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void The_feed_counts_the_parts_and_drops_them_with_their_change()
     {
         var chain = new Blocks(_shelves, format: 5);

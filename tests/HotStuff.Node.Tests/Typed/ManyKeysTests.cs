@@ -71,6 +71,7 @@ public sealed class ManyKeysTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void A_row_at_the_limit_of_keys_can_be_set_and_removed_and_one_beyond_it_is_a_caller_error()
     {
         var chain = new ClubChain(new Events(), format: 5);

@@ -15,6 +15,7 @@ public sealed class ReadWindowTests
         _reads = new ReadWindow(ReadWindow.MinOfOrderedReads, ReadWindow.MaxOfOrderedReads, _time, HostRuntime.Default);
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task Slow_reads_stay_few_in_each_block_even_after_cheap_ones_have_filled_large_blocks()
     {
         var cheap = await BlocksOfAsync(reads: 500, milliseconds: 0.01);
@@ -26,6 +27,7 @@ public sealed class ReadWindowTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task Slow_reads_right_after_cheap_ones_of_their_type_delay_a_command_by_less_than_half_a_second()
     {
         await BlocksOfAsync(reads: 1000, milliseconds: 0.01);

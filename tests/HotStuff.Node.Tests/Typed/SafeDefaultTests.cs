@@ -66,6 +66,7 @@ public sealed class SafeDefaultTests
     }
 
     [Theory]
+    [Trait("Run", "long")]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_page_of_large_rows_ends_early_and_the_largest_row_can_be_listed(bool byIndex)

@@ -48,6 +48,7 @@ public sealed class AuditTests(RecordedChain chain) : IDisposable
     }
 
     [Theory]
+    [Trait("Run", "long")]
     [InlineData(null, 10_000)]
     [InlineData("paged", 0)]
     public void An_audit_moves_a_large_state_to_disk_and_reaches_the_same_result(string? backup, int maxMemoryBytes)

@@ -177,6 +177,7 @@ public sealed class ReplicaNodeTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task An_exception_of_the_consensus_actor_ends_the_node_with_its_reason()
     {
         await using var nodes = new TestNodes(1);

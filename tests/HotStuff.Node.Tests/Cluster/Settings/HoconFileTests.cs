@@ -16,6 +16,7 @@ public sealed class HoconFileTests : IDisposable
     public void Dispose() => _files.Delete(recursive: true);
 
     [Fact]
+    [Trait("Run", "long")]
     public void Many_keys_of_one_section_are_read_within_the_limit_on_steps() => Assert.Equal(
         19_999, Settings(string.Concat(Enumerable.Range(0, 20_000).Select(i => $"site.k{i} = {i}\n"))).Source.GetInt("site.k19999"));
 
