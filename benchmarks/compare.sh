@@ -14,6 +14,6 @@ dotnet build -c Release "$root/benchmarks/HotStuff.Benchmarks" >&2
 dotnet publish "$root/samples/Auctions" --use-current-runtime --self-contained -o "$root/samples/Auctions/bin/compare" >&2
 dotnet publish "$root/samples/Settlement" --use-current-runtime -p:PublishReadyToRun=true -o "$root/samples/Settlement/bin/compare" >&2
 
-exec dotnet "$root/benchmarks/HotStuff.Benchmarks/bin/Release/net10.0/HotStuff.Benchmarks.dll" compare \
-  --tool "$root/src/HotStuff.Host/bin/Release/net10.0/hotstuff" --etcd "$(command -v etcd || true)" \
+exec dotnet "$root/benchmarks/HotStuff.Benchmarks/bin/Release/net11.0/HotStuff.Benchmarks.dll" compare \
+  --tool "$root/src/HotStuff.Host/bin/Release/net11.0/hotstuff" --etcd "$(command -v etcd || true)" \
   --service "$root/samples/Auctions/bin/compare" --settlement "$root/samples/Settlement/bin/compare" "$@"

@@ -5,8 +5,8 @@ set -euo pipefail
 count=${1:-100000}
 port=${2:-21000}
 root=$(cd "$(dirname "$0")/.." && pwd)
-hotstuff=$root/src/HotStuff.Host/bin/Release/net10.0/hotstuff
-depot=$root/tests/Depot/bin/Release/net10.0/Depot.dll
+hotstuff=$root/src/HotStuff.Host/bin/Release/net11.0/hotstuff
+depot=$root/tests/Depot/bin/Release/net11.0/Depot.dll
 work=$(mktemp -d)
 server=
 trap '"$hotstuff" down --dir "$work/local" > /dev/null; [ -z "$server" ] || kill "$server"; rm -rf "$work"' EXIT

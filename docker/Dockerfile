@@ -1,6 +1,6 @@
 # One image for every role: replica, seed, key generation and operator commands.
 # The compiler runs on the build machine's platform, whatever the target platform is.
-FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS sdk
+FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:11.0 AS sdk
 WORKDIR /source
 
 # Only the files that a restore reads, so that its layer stays cached when a source file changes.
@@ -26,7 +26,7 @@ ARG VERSION
 RUN dotnet publish src/HotStuff.Host -a ${TARGETARCH:-$(dpkg --print-architecture)} $BUILD_OPTIONS -c Release --no-restore -o /app \
     ${VERSION:+-p:Version=$VERSION}
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0
+FROM mcr.microsoft.com/dotnet/aspnet:11.0
 COPY --from=build /app /app
 COPY docker/healthcheck docker/joined docker/pbm /usr/local/bin/
 RUN ln -s /app/hotstuff /usr/local/bin/hotstuff && mkdir /data /keys && chown app:app /data /keys

@@ -11,7 +11,7 @@ tools=2.71.0
 if [ -z "${PROTOC:-}" ]; then
   cat > "$work/Tools.csproj" << PROJECT
 <Project Sdk="Microsoft.NET.Sdk">
-  <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+  <PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup>
   <ItemGroup><PackageDownload Include="Grpc.Tools" Version="[$tools]" /></ItemGroup>
 </Project>
 PROJECT

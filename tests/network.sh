@@ -52,7 +52,7 @@ quietly() {
 
 # install_programs CHECKOUT NAME: copies the checkout's program to opt/NAME, and adds the service, which uses the program's libraries.
 install_programs() {
-  local built=$1/src/HotStuff.Host/bin/Release/net10.0 service=${SERVICE:-$work/service}
+  local built=$1/src/HotStuff.Host/bin/Release/net11.0 service=${SERVICE:-$work/service}
   [ -x "$built/hotstuff" ] || fail "$1 is not built (dotnet build -c Release src/HotStuff.Host)"
   cp -r "$built" "$work/opt/$2"
   if ! [ -x "$service/bin/Notary" ] || ! cmp -s "$parts/Notary.cs" "$service/Notary.cs"; then

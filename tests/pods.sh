@@ -28,7 +28,7 @@ fi
 
 setup=$1 work=$PODS_FOLDER
 export no_proxy='*'
-PATH=$repository/src/HotStuff.Host/bin/Release/net10.0:$PATH
+PATH=$repository/src/HotStuff.Host/bin/Release/net11.0:$PATH
 # shellcheck source=/dev/null
 source tests/pods/kubelet.sh
 cd "$work"
@@ -119,8 +119,8 @@ options+=(--kubernetes --archive /srv/archive --backups /srv/backups)
 
 step start
 start_kubelet
-add_image hotstuff "$repository/src/HotStuff.Host/bin/Release/net10.0"
-add_image program "$repository/samples/Auctions/bin/Release/net10.0"
+add_image hotstuff "$repository/src/HotStuff.Host/bin/Release/net11.0"
+add_image program "$repository/samples/Auctions/bin/Release/net11.0"
 hotstuff provision --hosts "$(IFS=, && echo "${pods[*]}")" --days 100 "${options[@]}" "${terms[@]}" > logs/operator
 apply production
 each_pod start_pod

@@ -1,5 +1,5 @@
 # The ledger and the command line. The build context is the root of the repository.
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS sdk
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS sdk
 WORKDIR /source
 
 # Only the files that a restore reads, so that its layer stays cached when a source file changes.
@@ -16,7 +16,7 @@ COPY . .
 RUN dotnet publish src/HotStuff.Host -c Release -p:Laboratory=false --use-current-runtime --self-contained false -o /opt/hotstuff
 RUN dotnet publish samples/Settlement -c Release --use-current-runtime -p:PublishReadyToRun=true -o /opt/settlement
 
-FROM mcr.microsoft.com/dotnet/aspnet:10.0
+FROM mcr.microsoft.com/dotnet/aspnet:11.0
 COPY --from=build /opt /opt
 COPY samples/Settlement/start-company /usr/local/bin/
 RUN ln -s /opt/hotstuff/hotstuff /usr/local/bin/hotstuff && mkdir /private /public && chown app:app /private /public

@@ -10,8 +10,8 @@ missing() { printf 'skipped: %s\n' "$1"; exit "$only_check"; }
 
 command -v node >/dev/null || missing 'no node'
 [ -x "${CHROMIUM:-/usr/bin/chromium}" ] || missing 'no chromium (apt-get install chromium, or set CHROMIUM)'
-for program in "${HOTSTUFF:-../../src/HotStuff.Host/bin/Release/net10.0/hotstuff}" \
-  "${COUNTER:-../../samples/Counter/bin/Release/net10.0/Counter.dll}"; do
+for program in "${HOTSTUFF:-../../src/HotStuff.Host/bin/Release/net11.0/hotstuff}" \
+  "${COUNTER:-../../samples/Counter/bin/Release/net11.0/Counter.dll}"; do
   [ -f "$program" ] || missing "$program is not built (dotnet build -c Release)"
 done
 [ -d node_modules/playwright-core ] || npm ci --no-audit --no-fund >/dev/null || missing 'playwright-core cannot be installed'

@@ -5,10 +5,10 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** The binary under test. */
-export const hotstuff = process.env.HOTSTUFF ?? join(root, 'src/HotStuff.Host/bin/Release/net10.0/hotstuff');
+export const hotstuff = process.env.HOTSTUFF ?? join(root, 'src/HotStuff.Host/bin/Release/net11.0/hotstuff');
 
 /** The sample that each member of a consortium runs. */
-export const counter = process.env.COUNTER ?? join(root, 'samples/Counter/bin/Release/net10.0/Counter.dll');
+export const counter = process.env.COUNTER ?? join(root, 'samples/Counter/bin/Release/net11.0/Counter.dll');
 
 /** The directory for screenshots. If it is not set, none are taken. */
 const pictures = process.env.PICTURES;

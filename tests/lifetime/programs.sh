@@ -28,7 +28,7 @@ quietly() { "$@" > "$work/logs/build.txt" 2>&1 || fail "$*: $(tail -n 20 "$work/
 
 install_tool() {
   local cache=${NUGET_PACKAGES:-$HOME/.nuget/packages}
-  [ -x src/HotStuff.Host/bin/Release/net10.0/hotstuff ] || fail 'the program is not built (dotnet build -c Release)'
+  [ -x src/HotStuff.Host/bin/Release/net11.0/hotstuff ] || fail 'the program is not built (dotnet build -c Release)'
   mkdir -p "$programs/source" "$cache"
   if [ -n "${TEST_PACKAGES:-}" ]; then
     cp -rT "$TEST_PACKAGES" "$programs/packages"

@@ -4,7 +4,7 @@
 # run_tests PLATFORM PROJECT [OPTION...]: adds the project to failed_projects if a test fails, or if none passes.
 run_tests() {
   local platform=$1 name=HotStuff.$2.Tests results=$CACHE/results/$1-$2.xml output kind
-  output=$SOURCES/tests/$name/bin/Release/net10.0
+  output=$SOURCES/tests/$name/bin/Release/net11.0
   build_as_on "$platform" "tests/$name"
   cp "$CACHE/$platform"/xunit/* "$output"
   for kind in deps runtimeconfig; do cp "$output/$name.$kind.json" "$output/xunit.console.$kind.json"; done

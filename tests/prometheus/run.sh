@@ -8,7 +8,7 @@ cd "$(dirname "$0")/../.."
 missing() { printf 'skipped: %s\n' "$1"; exit 0; }
 
 for program in prometheus promtool python3; do command -v "$program" > /dev/null || missing "no $program"; done
-hotstuff=${HOTSTUFF:-src/HotStuff.Host/bin/Release/net10.0/hotstuff}
+hotstuff=${HOTSTUFF:-src/HotStuff.Host/bin/Release/net11.0/hotstuff}
 [ -x "$hotstuff" ] || missing 'the program is not built (dotnet build -c Release)'
 
 port=${BASE_PORT:-22000}

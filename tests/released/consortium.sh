@@ -10,7 +10,7 @@ owners=(alpha beta delta gamma)
 files=$(mktemp -d)
 released=$(realpath -m "${RELEASED:-$files/released}")
 declare -A pids=()
-declare -A tool=([old]=$released/$release/hotstuff [new]=$(realpath -m "${HOTSTUFF:-src/HotStuff.Host/bin/Release/net10.0/hotstuff}"))
+declare -A tool=([old]=$released/$release/hotstuff [new]=$(realpath -m "${HOTSTUFF:-src/HotStuff.Host/bin/Release/net11.0/hotstuff}"))
 cleanup() {
   kill "${pids[@]}" || true
   wait

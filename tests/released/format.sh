@@ -25,7 +25,7 @@ is_closed() { call 0 "/lots/$(jq -r .id <<< "$1")" | jq -e .isClosed > /dev/null
 # ids_in NAME: the lots for which the audit has seen that command change the state.
 ids_in() { jq -r --arg name "$1" 'select(.name == $name) | .rows[]?.row.id' audit.jsonl | sort; }
 
-install_programs samples/Auctions/bin/Release/net10.0
+install_programs samples/Auctions/bin/Release/net11.0
 cd "$files"
 found_chain typed
 for i in 0 1 2 3; do start "$i" old; done

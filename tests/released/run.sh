@@ -10,7 +10,7 @@ cd "$(dirname "$0")/../.."
 fail() { printf 'failed: %s\n' "$1" >&2; exit 1; }
 source tests/released/build.sh
 
-new=${HOTSTUFF:-src/HotStuff.Host/bin/Release/net10.0/hotstuff}
+new=${HOTSTUFF:-src/HotStuff.Host/bin/Release/net11.0/hotstuff}
 [ -x "$new" ] || fail 'the program is not built (dotnet build -c Release)'
 port=${BASE_PORT:-23000}
 files=$(mktemp -d)

@@ -37,7 +37,7 @@ rebuild_released_rules() {
   cat > "$project/Settlement.csproj" << 'END'
 <Project Sdk="Microsoft.NET.Sdk.Web">
   <PropertyGroup>
-    <TargetFramework>net10.0</TargetFramework>
+    <TargetFramework>net11.0</TargetFramework>
     <ImplicitUsings>enable</ImplicitUsings>
     <Nullable>enable</Nullable>
   </PropertyGroup>
@@ -50,7 +50,7 @@ END
   cp "$project/built/Settlement.dll" "$files/new"
 }
 
-install_programs "${SETTLEMENT:-samples/Settlement/bin/Release/net10.0}"
+install_programs "${SETTLEMENT:-samples/Settlement/bin/Release/net11.0}"
 rebuild_released_rules
 cd "$files"
 found_chain settlement

@@ -17,8 +17,8 @@ restarts_after() {
 }
 
 step 'provision and install'
-cp -r "$repository/src/HotStuff.Host/bin/Release/net10.0" root/opt/hotstuff
-cp -r "$repository/tests/Mistakes/bin/Release/net10.0" root/opt/till
+cp -r "$repository/src/HotStuff.Host/bin/Release/net11.0" root/opt/hotstuff
+cp -r "$repository/tests/Mistakes/bin/Release/net11.0" root/opt/till
 ln -s /opt/hotstuff/hotstuff root/usr/local/bin/hotstuff
 terms=(--machine till)
 [ -n "${PROVISIONER:-}" ] || terms+=(--state-machine-version 1)

@@ -1,7 +1,7 @@
 # Precompiled together with its own runtime, the program starts faster, but the build takes minutes longer.
 ARG SELF_CONTAINED=true
 
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS sdk
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS sdk
 # The folder with the packages of HotStuff.Akka, which compose.yaml names.
 COPY --from=packages . /packages
 RUN dotnet nuget add source /packages
@@ -24,15 +24,15 @@ COPY . .
 RUN dotnet publish Auctions --use-current-runtime -p:SelfContained=$SELF_CONTAINED -c Release --no-restore -o /app
 
 # The command line, for keys and status. The service's image does not contain it.
-FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS tool
+FROM mcr.microsoft.com/dotnet/aspnet:11.0 AS tool
 COPY --from=build-tool /tools /tools
 # A new chain takes its name and version from the program.
 COPY --from=build /app /app
 ENV PATH="$PATH:/tools"
 ENTRYPOINT ["hotstuff"]
 
-FROM mcr.microsoft.com/dotnet/runtime-deps:10.0 AS self-contained-true
-FROM mcr.microsoft.com/dotnet/aspnet:10.0 AS self-contained-false
+FROM mcr.microsoft.com/dotnet/runtime-deps:11.0 AS self-contained-true
+FROM mcr.microsoft.com/dotnet/aspnet:11.0 AS self-contained-false
 
 FROM self-contained-$SELF_CONTAINED
 COPY --from=build /app /app

@@ -40,7 +40,7 @@ public sealed partial class PackageTests(PackageFolder folder)
 
         var native = files.Select(file => file.Split('/')).Where(path => path is [.., "native", _]).Select(path => $"{path[^3]}/{path[^1]}");
 
-        Assert.Contains("tools/net10.0/any/hotstuff.dll", files);
+        Assert.Contains("tools/net11.0/any/hotstuff.dll", files);
         Assert.Equal(libraries.Order(StringComparer.Ordinal), native.Order(StringComparer.Ordinal));
     }
 
@@ -94,7 +94,7 @@ public sealed partial class PackageTests(PackageFolder folder)
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
                 <ImplicitUsings>enable</ImplicitUsings>
                 <!-- Projects for 0.4.0 may have this property. -->
                 <HotStuffRuntimeSettings>true</HotStuffRuntimeSettings>
@@ -132,7 +132,7 @@ public sealed partial class PackageTests(PackageFolder folder)
         await shell.RunAsync(folder.Program, "keygen", "--replicas", "1", "--base-port", $"{FreePorts.BasePort(1)}", "--out", name);
 
         var project = Path.Combine(folder.UserFolder, name);
-        var program = Path.Combine(project, "bin/Debug/net10.0", OperatingSystem.IsWindows() ? $"{name}.exe" : name);
+        var program = Path.Combine(project, "bin/Debug/net11.0", OperatingSystem.IsWindows() ? $"{name}.exe" : name);
         using var counter = new SampleProcess(program, project, "--HotStuff:KeyFile=replica-0.key");
 
         Assert.Contains(kind == "bytes" ? ": IStateMachine" : ": TypedStateMachine", await File.ReadAllTextAsync($"{project}/Program.cs"), StringComparison.Ordinal);
@@ -208,7 +208,7 @@ public sealed partial class PackageTests(PackageFolder folder)
 
     private static void AssertIsTuned(string project, string name)
     {
-        var settings = File.ReadAllText($"{project}/bin/Debug/net10.0/{name}.runtimeconfig.json");
+        var settings = File.ReadAllText($"{project}/bin/Debug/net11.0/{name}.runtimeconfig.json");
         Assert.Contains("\"System.GC.Server\": false", settings, StringComparison.Ordinal);
         // A minimum in this file would also apply to a machine with more cores, and code could not raise it.
         Assert.DoesNotContain("MinThreads", settings, StringComparison.Ordinal);
@@ -225,7 +225,7 @@ public sealed partial class PackageTests(PackageFolder folder)
 
     /// <summary>For each platform, the package that dotnet tool install selects.</summary>
     private Dictionary<string, string> PlatformPackages() =>
-        XDocument.Parse(folder.Read("hotstuff", "tools/net10.0/any/DotnetToolSettings.xml")).Descendants("RuntimeIdentifierPackage")
+        XDocument.Parse(folder.Read("hotstuff", "tools/net11.0/any/DotnetToolSettings.xml")).Descendants("RuntimeIdentifierPackage")
             .ToDictionary(package => package.Attribute("RuntimeIdentifier")!.Value, package => package.Attribute("Id")!.Value, StringComparer.Ordinal);
 
     [GeneratedRegex("```csharp\n(?<code>.*?)```", RegexOptions.Singleline | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]

@@ -15,7 +15,7 @@ public sealed class PrecompiledLibraryTests(PackageFolder folder)
             <Project Sdk="Microsoft.NET.Sdk">
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
               </PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="HotStuff.TestKit" Version="{folder.Version}" />
