@@ -37,6 +37,12 @@ edit() {
 
 # Each comment quotes a row of CHANGELOG.md.
 follow_changelog() {
+  local project
+  # The packages and the tool need .NET 11.
+  for project in Directory.Build.props templates/HotStuff.Templates/{Service/Auctions{/Auctions,.Tests/Auctions.Tests},StateMachine/Counter}.csproj; do
+    edit "$project" "$retarget"
+  done
+  cp Directory.Packages.props "$source"
   # A scheduled command must say who may send it.
   edit samples/Auctions/AuctionHouse.cs 's/^public sealed record CloseLot/[ClientsMaySend] &/'
 }

@@ -42,6 +42,8 @@ check_chain() {
 follow_changelog() {
   cp -r --no-preserve=mode packages/. root/home/user/shop/packages
   run "sed -i '/\"HotStuff\./s/\"$old\"/\"$new\"/' */*.csproj" shop
+  # The packages and the tool need .NET 11.
+  run "sed -i -E '$retarget' */*.csproj" shop
   # A scheduled command must say who may send it.
   run "sed -i 's/^public sealed record CloseLot/[ClientsMaySend] &/' Shop/AuctionHouse.cs" shop
   # The service template requires a token.
