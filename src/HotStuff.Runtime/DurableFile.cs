@@ -4,7 +4,10 @@ using Microsoft.Win32.SafeHandles;
 
 namespace HotStuff;
 
-/// <summary>File operations that survive power loss. They call libc directly, because .NET 10 ignores fsync errors on Unix.</summary>
+/// <summary>
+/// File operations that survive power loss. They call libc directly, because .NET ignores the error EROFS of fsync, which a file system
+/// returns once a failure has made it read-only.
+/// </summary>
 /// <remarks>
 /// After a failed fsync the data may be lost even if a retry succeeds: Linux marks the cached pages as clean. So callers must not use the
 /// file again. No LibraryImport: it needs unsafe code.
