@@ -188,13 +188,18 @@ internal sealed class WebServer : IAsyncDisposable
         builder.Services.AddRoutingCore();
         builder.Services.AddProblemDetails(problems => problems.CustomizeProblemDetails = CompleteProblem);
         builder.Services.ConfigureHttpJsonOptions(json => json.SerializerOptions.TypeInfoResolverChain.Insert(0, WebJson.Default));
-        builder.Services.AddOpenApi(description => description.AddSchemaTransformer(RequireAll).AddDocumentTransformer((document, _, _) =>
+        builder.Services.AddOpenApi(description =>
         {
-            (document.Info.Title, document.Info.Version) =
-                ("A node of HotStuff.Akka", typeof(WebServer).Assembly.GetName().Version?.ToString(3));
-            DescribeToken(document);
-            return Task.CompletedTask;
-        }));
+            // A client generator rejects a version that it does not know, and the routes need nothing from a later one.
+            description.OpenApiVersion = OpenApiSpecVersion.OpenApi3_1;
+            description.AddSchemaTransformer(RequireAll).AddDocumentTransformer((document, _, _) =>
+            {
+                (document.Info.Title, document.Info.Version) =
+                    ("A node of HotStuff.Akka", typeof(WebServer).Assembly.GetName().Version?.ToString(3));
+                DescribeToken(document);
+                return Task.CompletedTask;
+            });
+        });
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = StopBound);
         return builder.Build();
     }

@@ -268,6 +268,7 @@ public sealed class GatewayTests
             ],
             description.GetProperty("paths").EnumerateObject().OrderBy(path => path.Name, StringComparer.Ordinal)
                 .SelectMany(path => path.Value.EnumerateObject().OrderBy(method => method.Name, StringComparer.Ordinal).Select(method => $"{method.Name} {path.Name}")));
+        Assert.StartsWith("3.1.", description.GetProperty("openapi").GetString(), StringComparison.Ordinal);
         var schemes = description.GetProperty("components").GetProperty("securitySchemes");
         Assert.Equal("bearer", schemes.GetProperty("token").GetProperty("scheme").GetString());
         Assert.Equal(2, description.GetProperty("security").GetArrayLength());
@@ -285,7 +286,8 @@ public sealed class GatewayTests
 
         Assert.Equal(status.EnumerateObject().Select(key =>
             key.Name), schema.GetProperty("required").EnumerateArray().Select(key => key.GetString()));
-        Assert.DoesNotContain("\"null\"", schema.GetRawText(), StringComparison.Ordinal);
+        Assert.Equal(["service"], schema.GetProperty("properties").EnumerateObject()
+            .Where(key => key.Value.GetRawText().Contains("\"null\"", StringComparison.Ordinal)).Select(key => key.Name));
     }
 
     private static async Task<string> DetailAsync(HttpResponseMessage answer) =>
