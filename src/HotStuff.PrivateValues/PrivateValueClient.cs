@@ -133,7 +133,7 @@ public sealed class PrivateValueClient
         try
         {
             var replacements = Utf8TextEncoder.Replacements;
-            var json = TypedJson.Write(value, TypedJson.In(TypedJson.Latest).GetTypeInfo(typeof(T)), JsonText.Utf8);
+            var json = TypedJson.Write(value, TypedJson.In(TypedJson.Latest).GetTypeInfo<T>(), JsonText.Utf8);
             return Utf8TextEncoder.Replacements == replacements ? json : throw new JsonException("It has text that is not valid UTF-8.");
         }
         catch (Exception problem) when (problem is JsonException or InvalidOperationException or ArgumentException)

@@ -46,7 +46,7 @@ public static class HotStuffProcess
     {
         if (!OperatingSystem.IsWindows())
             process.Signal(Terminate);
-        await Task.WhenAny(process.WaitForExitAsync(), Task.Delay(TidyBound));
+        await process.WaitForExitAsync().WaitAsync(TidyBound).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         process.Kill(entireProcessTree: true);
     }
 

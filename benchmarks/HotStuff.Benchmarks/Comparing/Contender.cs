@@ -1,5 +1,3 @@
-using System.Net.Http.Json;
-
 namespace HotStuff.Benchmarks;
 
 /// <summary>A replicated table of auction lots. Each caller has a row of its own. A failed request throws.</summary>

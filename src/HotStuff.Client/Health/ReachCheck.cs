@@ -24,7 +24,7 @@ internal sealed class ReachCheck(ReconnectingClient client)
     {
         await CallerContext.LeaveAsync();
         if (client.Connected is null)
-            await StartOrJoin();
+            await StartOrJoin().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         return client.Connected is { } connected ? connected.WhyTooFewReplicas : _failure;
     }
 
@@ -35,7 +35,7 @@ internal sealed class ReachCheck(ReconnectingClient client)
             if (_attempt is not var (done, _, at) || (done.IsCompleted && _time.GetElapsedTime(at) >= Interval))
             {
                 var connecting = ConnectAsync();
-                _attempt = (connecting, Task.WhenAny(connecting, Task.Delay(MaxWait, _time)), _time.GetTimestamp());
+                _attempt = (connecting, connecting.WaitAsync(MaxWait, _time), _time.GetTimestamp());
             }
 
             return _attempt.Value.Waited;

@@ -124,7 +124,7 @@ internal sealed class PbmCommand : HostCommand
         CancellationToken cancellationToken)
     {
         if (endpoint.Security?.Problem() is { } problematic)
-            await Console.Error.WriteLineAsync($"hotstuff: {problematic}");
+            await Console.Error.WriteLineAsync($"hotstuff: {problematic}", cancellationToken);
         await using var session = new OperatorSession(endpoint, Console.Out, arguments.GetValue(_json))
         {
             Expected = expected,

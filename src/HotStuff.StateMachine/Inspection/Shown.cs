@@ -37,7 +37,7 @@ internal static class Shown
             }
             else
             {
-                text.Append(letter.ToString());
+                text.Append(letter);
             }
 
             bytes = bytes[length..];

@@ -50,5 +50,5 @@ internal sealed class RowJson<TRow>
         }
     }
 
-    private static JsonTypeInfo<TRow> TypeIn(JsonSerializerOptions options) => (JsonTypeInfo<TRow>)options.GetTypeInfo(typeof(TRow));
+    private static JsonTypeInfo<TRow> TypeIn(JsonSerializerOptions options) => options.GetTypeInfo<TRow>();
 }

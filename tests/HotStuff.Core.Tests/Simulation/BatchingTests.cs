@@ -142,7 +142,7 @@ public class BatchingTests
 
         hosts.Cluster.Replicas[3].Behaviour = Behaviours.Create(behaviour, seed: 1);
 
-        Assert.True(hosts.Cluster.RunUntil(() => hosts.Rounds[..3].Min() >= wanted, TimeSpan.FromSeconds(10)));
+        Assert.True(hosts.Cluster.RunUntil(() => hosts.Rounds.Take(3).Min() >= wanted, TimeSpan.FromSeconds(10)));
     }
 
     private sealed class Hosts

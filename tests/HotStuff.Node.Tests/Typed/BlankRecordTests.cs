@@ -44,7 +44,7 @@ public sealed class BlankRecordTests
         ReadsAlike<System.Orders.Ticket>();
     }
 
-    private static bool StartsBlank<T>() => TypedJson.ForReadingIn(new(1)).GetTypeInfo(typeof(T)).CreateObject is not null;
+    private static bool StartsBlank<T>() => TypedJson.ForReadingIn(new(1)).GetTypeInfo<T>().CreateObject is not null;
 
     private static void ReadsAlike<T>()
     {

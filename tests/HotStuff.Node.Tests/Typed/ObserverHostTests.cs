@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using HotStuff.Cluster;
 using HotStuff.Hosting;
 using HotStuff.Typed.Tests.Traced;

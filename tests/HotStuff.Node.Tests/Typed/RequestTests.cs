@@ -76,7 +76,7 @@ public class RequestTests
     [Fact]
     public void Only_the_characters_that_json_forbids_are_escaped()
     {
-        var json = TypedJson.Write("\"\\\n\r\t\b\u007f\u2028\uFFFF\U0010FFFF<\ud800!", TypedJson.In(1).GetTypeInfo(typeof(string)), JsonText.Utf8);
+        var json = TypedJson.Write("\"\\\n\r\t\b\u007f\u2028\uFFFF\U0010FFFF<\ud800!", TypedJson.In(1).GetTypeInfo<string>(), JsonText.Utf8);
 
         Assert.Equal("\"\\\"\\\\\\n\\r\\t\\u0008\u007f\u2028\uFFFF\U0010FFFF<\uFFFD!\"", Encoding.UTF8.GetString(json));
     }

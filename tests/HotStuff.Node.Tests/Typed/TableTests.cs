@@ -65,7 +65,9 @@ public sealed class TableTests
     [Fact]
     public async Task Nulls_and_sorted_strings_round_trip()
     {
+#pragma warning disable MA0024 // A row is read back with the default comparer.
         var row = new Notes(null, ImmutableSortedDictionary.Create<string, int>(Comparer<string>.Default).Add("a", 1).Add("B", 2), null);
+#pragma warning restore MA0024
         var client = new OneTable<int, Notes>(rows =>
         {
             rows[1] = row;

@@ -34,7 +34,7 @@ public sealed class DistributedKeygenTests : IDisposable
         }).ToArray();
         Assert.True(scheme.VerifyCombined(statement, Assert.IsType<CombineResult.Combined>(scheme.Combine(statement, shares)).Signature));
 
-        var secrets = Enumerable.Range(0, 4).SelectMany(i => System.Text.Json.JsonDocument.Parse(File.ReadAllText(Out(i, $"replica-{i}.key"))).RootElement
+        var secrets = Enumerable.Range(0, 4).SelectMany(i => System.Text.Json.JsonElement.Parse(File.ReadAllText(Out(i, $"replica-{i}.key")))
             .EnumerateObject().Where(field => field.Name.EndsWith("Secret", StringComparison.Ordinal)).Select(field => field.Value.GetString()!)).ToArray();
         Assert.Equal(8, secrets.Length);
         var exchanged = string.Concat(Directory.GetFiles(Exchange).Select(File.ReadAllText));

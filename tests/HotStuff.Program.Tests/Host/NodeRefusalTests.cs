@@ -230,7 +230,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
         await File.WriteAllTextAsync(_directory.File("node.conf"), PlainClusterUnderTest.Settings);
         using var node = HotStuffProcess.Start(Arguments("--config", _directory.File("node.conf")));
         var lines = new List<string>();
-        var peers = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("genesis.json"))).RootElement.GetProperty("validators").GetArrayLength() - 1;
+        var peers = JsonElement.Parse(await File.ReadAllTextAsync(_directory.File("genesis.json"))).GetProperty("validators").GetArrayLength() - 1;
         while (!lines.Exists(line => line.Contains(" ready: ", StringComparison.Ordinal))
             || lines.Count(line => line.Contains(" not reachable: ", StringComparison.Ordinal)) < peers)
         {

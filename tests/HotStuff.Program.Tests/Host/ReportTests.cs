@@ -25,7 +25,7 @@ public sealed class ReportTests
     [Fact]
     public void A_bench_report_has_the_documented_JSON_keys()
     {
-        var json = JsonDocument.Parse(JsonReport.ToText(Bench())).RootElement;
+        var json = JsonElement.Parse(JsonReport.ToText(Bench()));
 
         Assert.Equal(BenchKeys, Keys(json));
         Assert.Equal(["mean", "stddev", "p50", "p95", "p99", "max"], Keys(json.GetProperty("latency_ms")));
@@ -39,7 +39,7 @@ public sealed class ReportTests
     public void A_demo_report_has_the_keys_of_a_bench_report_and_two_more()
     {
         var demo = new DemoReport(Bench());
-        var json = JsonDocument.Parse(JsonReport.ToText(demo)).RootElement;
+        var json = JsonElement.Parse(JsonReport.ToText(demo));
 
         Assert.Equal([.. BenchKeys, "recovery_ms", "catch_up_ms"], Keys(json));
     }
@@ -81,7 +81,7 @@ public sealed class ReportTests
         Assert.False(Linearizable(bad).GetBoolean());
         Assert.Contains("not linearizable", bad.Failure(), StringComparison.Ordinal);
 
-        static JsonElement Linearizable(BenchReport report) => JsonDocument.Parse(JsonReport.ToText(report)).RootElement.GetProperty("linearizable");
+        static JsonElement Linearizable(BenchReport report) => JsonElement.Parse(JsonReport.ToText(report)).GetProperty("linearizable");
     }
 
     private static IEnumerable<string> Keys(JsonElement element) => element.EnumerateObject().Select(property => property.Name);

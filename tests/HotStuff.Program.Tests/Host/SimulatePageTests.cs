@@ -71,7 +71,7 @@ public sealed partial class SimulatePageTests
     private static async Task<JsonElement> TraceAsync(string file)
     {
         var page = await File.ReadAllTextAsync(file);
-        return JsonDocument.Parse(Trace().Match(page).Groups["json"].Value).RootElement;
+        return JsonElement.Parse(Trace().Match(page).Groups["json"].Value);
     }
 
     [GeneratedRegex("<script type=\"application/json\" id=\"trace\">(?<json>[^<]*)</script>", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 10_000)]

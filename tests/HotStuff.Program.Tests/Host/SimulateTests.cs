@@ -38,7 +38,7 @@ public sealed class SimulateTests
         Assert.Contains("20 seeds, basic, any leaders, 4 replicas", output, StringComparison.Ordinal);
         Assert.Contains("crashes", output, StringComparison.Ordinal);
         Assert.Matches("violations +none", output);
-        var report = JsonDocument.Parse(await File.ReadAllTextAsync(file)).RootElement;
+        var report = JsonElement.Parse(await File.ReadAllTextAsync(file));
         Assert.Equal(["protocol", "seeds", "steps", "commits", "violations", "seconds"], report.EnumerateObject().Select(property => property.Name));
         Assert.Equal("basic", report.GetProperty("protocol").GetString());
         Assert.Equal(20, report.GetProperty("seeds").GetInt64());
@@ -107,7 +107,7 @@ public sealed class SimulateTests
 
         Assert.Equal(ExitCode.Failed, problem.ExitCode);
         Assert.Equal("2 of 2 seeds break an invariant", problem.Message);
-        var violations = JsonDocument.Parse(await File.ReadAllTextAsync(file)).RootElement.GetProperty("violations");
+        var violations = JsonElement.Parse(await File.ReadAllTextAsync(file)).GetProperty("violations");
         Assert.Equal([5, 6], violations.EnumerateArray().Select(violation => violation.GetProperty("seed").GetInt32()));
         Assert.All(violations.EnumerateArray(), violation => Assert.Equal("NoCommitWithoutChain", violation.GetProperty("invariant").GetString()));
         Assert.All(violations.EnumerateArray(), violation => Assert.True(violation.GetProperty("step").GetInt64() > 0));

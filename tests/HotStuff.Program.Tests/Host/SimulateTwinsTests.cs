@@ -26,7 +26,7 @@ public sealed class SimulateTwinsTests
 
         Assert.Contains("40 scenarios, hotstuff2, 7 replicas, 2 with a twin", output, StringComparison.Ordinal);
         Assert.Matches("violations +none", output);
-        var report = JsonDocument.Parse(await File.ReadAllTextAsync(file)).RootElement;
+        var report = JsonElement.Parse(await File.ReadAllTextAsync(file));
         Assert.Equal(["protocol", "seeds", "steps", "commits", "violations", "seconds"], report.EnumerateObject().Select(property => property.Name));
         Assert.Equal(40, report.GetProperty("seeds").GetInt64());
         Assert.True(report.GetProperty("steps").GetInt64() > 10_000 && report.GetProperty("commits").GetInt64() > 40);

@@ -179,7 +179,7 @@ public sealed partial class PackageTests(PackageFolder folder)
         var shell = folder.Shell();
         var hive = await InstallTemplatesAsync("service");
         await shell.RunAsync("dotnet", ["new", "hotstuff-service", "--jwt", "-o", "Acme.Sales", .. hive]);
-        await shell.RunAsync("dotnet", "add", "Acme.Sales/Acme.Sales", "package", "Microsoft.Extensions.ApiDescription.Server", "--version", "10.0.15", "--no-restore");
+        await shell.RunAsync("dotnet", "add", "Acme.Sales/Acme.Sales", "package", "Microsoft.Extensions.ApiDescription.Server", "--version", "11.0.1", "--no-restore");
         // Stands for a Git checkout, whose path the compiler replaces.
         await File.WriteAllTextAsync(
             $"{folder.UserFolder}/Acme.Sales/Directory.Build.props", """<Project><ItemGroup><SourceRoot Include="$(MSBuildThisFileDirectory)" /></ItemGroup></Project>""");

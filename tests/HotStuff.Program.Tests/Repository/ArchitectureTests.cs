@@ -18,9 +18,13 @@ public class ArchitectureTests
         string[] allowed =
         [
             "System.Runtime", "System.Collections", "System.Collections.Immutable", "System.Linq", "System.Memory", "System.Security.Cryptography",
+            "System.Runtime.InteropServices",
         ];
+        var assembly = typeof(Replica).Assembly;
 
-        Assert.Empty(typeof(Replica).Assembly.GetReferencedAssemblies().Select(reference => reference.Name!).Except(allowed));
+        Assert.Empty(assembly.GetReferencedAssemblies().Select(reference => reference.Name!).Except(allowed));
+        // The compiler fills lists through CollectionsMarshal, which lies in the assembly for native calls.
+        Assert.DoesNotContain("System.Runtime.InteropServices.Marshal", TypesUsedBy(assembly.Location));
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using Auctions;
 using HotStuff.Client;
 using HotStuff.TestKit;

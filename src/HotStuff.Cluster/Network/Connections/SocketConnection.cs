@@ -156,7 +156,11 @@ internal sealed class SocketConnection : ConnectionHandle, IReadCounter
         _sender.Complete();
         // The wait times out if the peer is not reading.
         if (WaitingBytes > 0 && _owner.MayLinger)
-            await Task.WhenAny(_sending, Task.Delay(Linger, _owner.Runtime.Time));
+        {
+            await _sending.WaitAsync(Linger, _owner.Runtime.Time)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+
         await _stream.DisposeAsync();
         _owner.Forget(this);
         _closed.SetResult();

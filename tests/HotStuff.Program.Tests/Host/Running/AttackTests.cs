@@ -27,7 +27,7 @@ public sealed class AttackTests : IDisposable
             "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
 
         result.Succeeded();
-        var json = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("bench.json"))).RootElement;
+        var json = JsonElement.Parse(await File.ReadAllTextAsync(_directory.File("bench.json")));
         // The attack lasts until the last honest command is answered, however slow the machine is.
         Assert.Equal(1000, json.GetProperty("committed").GetInt64());
         var measured = json.GetProperty("timeline").EnumerateArray().Sum(row => row.GetProperty("committed").GetInt64());
@@ -45,7 +45,7 @@ public sealed class AttackTests : IDisposable
             "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
 
         result.Succeeded();
-        var json = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("bench.json"))).RootElement;
+        var json = JsonElement.Parse(await File.ReadAllTextAsync(_directory.File("bench.json")));
         Assert.Equal(450, json.GetProperty("committed").GetInt64());
         Assert.InRange(json.GetProperty("last_owner_rps").GetDouble(), 0.1, 25);
         Assert.True(json.GetProperty("occasional_commands").GetInt64() > 0);

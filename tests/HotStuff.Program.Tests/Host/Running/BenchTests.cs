@@ -19,7 +19,7 @@ public sealed class BenchTests : IDisposable
             "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
 
         result.Succeeded();
-        var json = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("bench.json"))).RootElement;
+        var json = JsonElement.Parse(await File.ReadAllTextAsync(_directory.File("bench.json")));
         Assert.Equal(100, json.GetProperty("payload").GetInt32());
         Assert.True(json.GetProperty("committed").GetInt64() >= 200);
         Assert.Equal(json.GetProperty("submitted").GetInt64(), json.GetProperty("committed").GetInt64());
@@ -58,7 +58,7 @@ public sealed class BenchTests : IDisposable
             "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
 
         Assert.Contains("typed counter", result.Succeeded(), StringComparison.Ordinal);
-        var json = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("bench.json"))).RootElement;
+        var json = JsonElement.Parse(await File.ReadAllTextAsync(_directory.File("bench.json")));
         Assert.True(json.GetProperty("committed").GetInt64() > 0);
         Assert.Equal(json.GetProperty("submitted").GetInt64(), json.GetProperty("committed").GetInt64());
         Assert.True(json.GetProperty("typed").GetBoolean());
@@ -91,7 +91,7 @@ public sealed class BenchTests : IDisposable
             "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"), "--csv", _directory.File("bench.csv"), "--histogram", _directory.File("bench.hgrm"));
 
         result.Succeeded();
-        var json = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("bench.json"))).RootElement;
+        var json = JsonElement.Parse(await File.ReadAllTextAsync(_directory.File("bench.json")));
         Assert.Equal(300, json.GetProperty("offered_rps").GetDouble());
         Assert.Equal(JsonValueKind.Null, json.GetProperty("outstanding").ValueKind);
         // Three seconds, however busy the machine is.
@@ -133,7 +133,7 @@ public sealed class BenchTests : IDisposable
             "--crashed", "2", "--delay", "5ms", "--durability", "memory", "--base-port", $"{FreePorts.BasePort(7)}", "--json", _directory.File("bench.json"));
 
         Assert.Contains("share one process", result.Succeeded(), StringComparison.Ordinal);
-        var json = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("bench.json"))).RootElement;
+        var json = JsonElement.Parse(await File.ReadAllTextAsync(_directory.File("bench.json")));
         Assert.True(json.GetProperty("client_limit_rejected").GetInt64() > 100_000);
         Assert.Equal(json.GetProperty("submitted").GetInt64(), json.GetProperty("committed").GetInt64());
         Assert.Equal(5, json.GetProperty("nodes").EnumerateArray().Count(node => node.GetProperty("height").ValueKind == JsonValueKind.Number));
@@ -168,7 +168,7 @@ public sealed class BenchTests : IDisposable
             "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
 
         Assert.Contains("commands on 16 keys checked", result.Succeeded(), StringComparison.Ordinal);
-        var json = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("bench.json"))).RootElement;
+        var json = JsonElement.Parse(await File.ReadAllTextAsync(_directory.File("bench.json")));
         Assert.True(json.GetProperty("linearizable").GetBoolean());
         Assert.Equal(json.GetProperty("submitted").GetInt64(), json.GetProperty("committed").GetInt64());
     }
@@ -181,7 +181,7 @@ public sealed class BenchTests : IDisposable
             "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
 
         Assert.Contains("killed in view", result.Succeeded(), StringComparison.Ordinal);
-        var json = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("bench.json"))).RootElement;
+        var json = JsonElement.Parse(await File.ReadAllTextAsync(_directory.File("bench.json")));
         Assert.Single(json.GetProperty("nodes").EnumerateArray(), node => node.GetProperty("height").ValueKind == JsonValueKind.Null);
         Assert.True(json.GetProperty("timeouts").GetInt64() > 0);
     }

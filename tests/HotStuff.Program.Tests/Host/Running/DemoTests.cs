@@ -22,7 +22,7 @@ public sealed class DemoTests : IDisposable
         var lines = output.ReplaceLineEndings("\n").Split('\n');
         Assert.InRange(lines.Length, 1, 16);
         Assert.All(lines, line => Assert.InRange(line.Length, 0, 80));
-        var json = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("demo.json"))).RootElement;
+        var json = JsonElement.Parse(await File.ReadAllTextAsync(_directory.File("demo.json")));
         Assert.Equal(10, json.GetProperty("committed").GetInt32());
         // One client sends the commands in turn, so the measured time is the sum of their latencies, without the wait for the restart.
         var idleMs = (1000 * json.GetProperty("duration_s").GetDouble()) - (10 * json.GetProperty("latency_ms").GetProperty("mean").GetDouble());
@@ -42,7 +42,7 @@ public sealed class DemoTests : IDisposable
         Assert.Contains("killed with SIGKILL", output, StringComparison.Ordinal);
         Assert.Contains("has caught up", output, StringComparison.Ordinal);
         Assert.Contains("recorded steps of 4 replicas are steps of the proven model", output, StringComparison.Ordinal);
-        var json = JsonDocument.Parse(await File.ReadAllTextAsync(_directory.File("demo.json"))).RootElement;
+        var json = JsonElement.Parse(await File.ReadAllTextAsync(_directory.File("demo.json")));
         Assert.True(json.GetProperty("consistent").GetBoolean());
         Assert.True(json.GetProperty("linearizable").GetBoolean());
         Assert.Equal("hotstuff2", json.GetProperty("protocol").GetString());

@@ -134,7 +134,7 @@ public sealed class LastingClusterTests(PlainClusterUnderTest cluster) : IClassF
         while (true)
         {
             (await cluster.RunAsync("status", "--json", cluster.File("status.json"))).Succeeded();
-            var heights = JsonDocument.Parse(await File.ReadAllTextAsync(cluster.File("status.json"), timeout.Token)).RootElement
+            var heights = JsonElement.Parse(await File.ReadAllTextAsync(cluster.File("status.json"), timeout.Token))
                 .EnumerateArray().Select(node => node.GetProperty("height").GetInt64()).ToArray();
             if (heights[replica] > 0 && heights.Max() - heights[replica] <= 1)
                 return;

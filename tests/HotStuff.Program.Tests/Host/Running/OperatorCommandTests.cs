@@ -123,7 +123,7 @@ public sealed class OperatorCommandTests(ClusterUnderTest cluster)
     public async Task The_leader_is_killed_at_once_and_the_others_continue()
     {
         (await cluster.RunAsync("kv", "put", "first", "x")).Succeeded();
-        var leader = int.Parse(JsonDocument.Parse(await PbmAsync(0, "hotstuff", "leader", "--json")).RootElement.GetProperty("leader").GetString()![1..], CultureInfo.InvariantCulture);
+        var leader = int.Parse(JsonElement.Parse(await PbmAsync(0, "hotstuff", "leader", "--json")).GetProperty("leader").GetString()![1..], CultureInfo.InvariantCulture);
         var process = cluster.PidOf(leader);
 
         Assert.Equal($"r{leader} is terminating\n", await PbmAsync(leader, "hotstuff", "kill"));

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Json;
 using HotStuff.TestKit;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.AspNetCore.Mvc.Testing;
