@@ -3,7 +3,7 @@
 
 set_up() {
   local platform=$1 home=$CACHE/$1 runtime recipe
-  runtime=$(dotnet --list-runtimes | awk '/^Microsoft.NETCore.App 10\./ { version = $2 } END { print version }')
+  runtime=$(dotnet --list-runtimes | awk '/^Microsoft.NETCore.App 11\./ { version = $2 } END { print version }')
   recipe="$runtime $home $(cat tests/platforms/{emulators.sh,musl-shim.c,launcher/*.cs*} | cksum)"
   [ "$(cat "$home/ready" 2> /dev/null)" != "$recipe" ] || return 0
 
