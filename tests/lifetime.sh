@@ -7,7 +7,7 @@
 #     tests/lifetime.sh --events 'LIST' [SEED]   these events, such as 'year key:alpha restore'; plan.sh has their names
 #     tests/lifetime.sh --steady MINUTES         no events but steady load, and a verdict whether the use of resources is flat
 #
-# Needs Linux, root, the git history, a Release build, curl, jq, faketime and Node.js 20; for --steady also gnuplot. It creates no accounts:
+# Needs Linux, root, the git history, a Release build, curl, jq, faketime and Node.js 26; for --steady also gnuplot. It creates no accounts:
 # the owners' users are only numbers.
 #
 #     WORK=DIR       keeps all files in this new folder, whose parents every user must be able to enter

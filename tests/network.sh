@@ -8,7 +8,7 @@
 #     tests/network.sh --list        the scenarios, with their parameters
 #     tests/network.sh --can-run     only checks that this machine has what the test needs
 #
-# Needs Linux, root, a Release build of src/HotStuff.Host, Node.js 20, iproute2, nftables, conntrack and vde2.
+# Needs Linux, root, a Release build of src/HotStuff.Host, Node.js 26, iproute2, nftables, conntrack and vde2.
 #
 #     CHECKOUT=DIR        tests this built checkout instead of the script's own
 #     OTHER_CHECKOUT=DIR  alpha, which founds the chain, and gamma run this built checkout of an earlier version

@@ -19,6 +19,9 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
       - run: .ci/run ${{ matrix.stage }}
   quick-tests:
     strategy:
@@ -34,4 +37,7 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
       - run: dotnet test -c Release

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tests the web pages in a real browser. Usage: run.sh [FILE...]. It needs Node.js 20, Chromium and a Release build of the solution.
+# Tests the web pages in a real browser. Usage: run.sh [FILE...]. It needs Node.js 26, Chromium and a Release build of the solution.
 # If one is missing, it prints why and exits with 0. With --can-run it checks only that, and exits with 1 instead.
 # PICTURES=DIR saves screenshots. CHROMIUM=FILE, HOTSTUFF=FILE and COUNTER=FILE select the binaries.
 set -euo pipefail
