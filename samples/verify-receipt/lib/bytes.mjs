@@ -1,4 +1,4 @@
-import { createHash, createPublicKey, verify } from 'node:crypto';
+import { createPublicKey, hash, verify } from 'node:crypto';
 
 export const check = (condition, problem) => { if (!condition) throw new Error(problem); };
 
@@ -12,8 +12,7 @@ export const int = (value, size) => hex(BigInt(value).toString(16).padStart(2 * 
 export const tag = text => Buffer.concat([int(text.length, 1), Buffer.from(text)]);
 export const field = bytes => Buffer.concat([int(bytes.length, 2), bytes]);
 export const varint = value => value < 128 ? Buffer.of(value) : Buffer.concat([Buffer.of(value % 128 + 128), varint(Math.floor(value / 128))]);
-export const sha256 = (...parts) => createHash('sha256').update(Buffer.concat(parts)).digest();
-// Reading a key from DER would take as long as checking a signature.
-const keyOf = bytes => createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x: bytes.toString('base64url') }, format: 'jwk' });
+export const sha256 = (...parts) => hash('sha256', Buffer.concat(parts), 'buffer');
+const keyOf = key => createPublicKey({ key, format: 'raw-public', asymmetricKeyType: 'ed25519' });
 export const isSigned = (key, signature, ...message) => verify(null, Buffer.concat(message), keyOf(hex(key)), signature);
 export const utf8 = value => new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(value);
