@@ -1,8 +1,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
-const root = fileURLToPath(new URL('../..', import.meta.url));
+const root = join(import.meta.dirname, '../..');
 
 /** The binary under test. */
 export const hotstuff = process.env.HOTSTUFF ?? join(root, 'src/HotStuff.Host/bin/Release/net11.0/hotstuff');
