@@ -51,7 +51,7 @@ internal static class AbsentLists
             if (ValuesOf(member) is not { } values || member.Get is not { } get)
                 continue;
             member.Get = record => get(record) is var list && values.Uninitialized.Equals(list) ? values.Empty : list;
-            // .NET 10 reports null as the default, fails to write that into a schema, and so fails the whole OpenAPI document.
+            // System.Text.Json reports null as the default, fails to write that into a schema, and so fails the whole OpenAPI document.
             FieldOf(typeof(JsonParameterInfo), nameof(JsonParameterInfo.DefaultValue))?.SetValue(member.AssociatedParameter, values.Empty);
         }
     }
@@ -62,7 +62,7 @@ internal static class AbsentLists
             ? (IValues)Activator.CreateInstance(typeof(Values<>).MakeGenericType(type.GenericTypeArguments))!
             : null;
 
-    // Generated contracts cannot call an init accessor, and a property may have no accessor at all.
+    // A contract has no setter for a read-only field, or for a property whose setter is private or missing.
     private static Action<object, object?>? SetterOf(JsonPropertyInfo member) => member.AttributeProvider switch
     {
         FieldInfo field => field.SetValue,

@@ -13,17 +13,18 @@ internal static class StructParameters
     {
         foreach (var parameter in SkippedIn(type))
         {
-            if (!parameter.HasDefaultValue || PropertyOf(type, parameter) is not { Set: { } set, IsExtensionData: false } property)
+            // A generated contract passes a required property as a parameter, whose value the default would overwrite.
+            if (!parameter.HasDefaultValue
+                || PropertyOf(type, parameter) is not { Set: { } set, IsExtensionData: false, AssociatedParameter: null } property)
+            {
                 continue;
+            }
+
             property.IsRequired = false;
             if (TypedJson.DefaultOf(parameter.ParameterType, parameter.DefaultValue) is var value
                 && !Equals(value, TypedJson.ZeroOf(parameter.ParameterType)))
             {
-                // A generated contract cannot call an init accessor, so the caller must send the value.
-                if (property.AssociatedParameter is null)
-                    type.OnDeserializing = (record => set(record, value)) + type.OnDeserializing;
-                else
-                    property.IsRequired = true;
+                type.OnDeserializing = (record => set(record, value)) + type.OnDeserializing;
             }
         }
     }

@@ -189,8 +189,7 @@ internal static class TypedJson
     }
 
     private static bool IsSetAfterConstruction(JsonPropertyInfo member) =>
-        member is { Set: not null, ShouldSerialize: null, IsExtensionData: false }
-        && member.AssociatedParameter is null or { IsMemberInitializer: true };
+        member is { Set: not null, ShouldSerialize: null, IsExtensionData: false, AssociatedParameter: null };
 
     private static bool MayBeAbsent(JsonPropertyInfo member) => member.AssociatedParameter is { IsMemberInitializer: false } parameter
         && (SinceOf(member) != 1 || (DefaultOf(parameter) is null && parameter.IsNullable));

@@ -104,7 +104,7 @@ public sealed partial class WebJsonTests
     [Theory]
     [InlineData(typeof((int, int)), """{"item1":1,"item2":2}""", ",\"item2\":2")]
     [InlineData(typeof(Line), """{"item":"a","price":1,"count":1,"size":null}""", ",\"price\":1")]
-    [InlineData(typeof(Line), """{"item":"a","price":1,"count":1,"size":null}""", ",\"count\":1")]
+    [InlineData(typeof(Pack), """{"count":2}""", "\"count\":2")]
     public void Generated_contracts_reject_an_incomplete_struct(Type type, string json, string missing)
     {
         var web = new JsonSerializerOptions(JsonSerializerDefaults.Web) { TypeInfoResolver = Generated.Default };
@@ -113,6 +113,17 @@ public sealed partial class WebJsonTests
 
         Assert.NotNull(JsonSerializer.Deserialize(json, type, web));
         Assert.Throws<JsonException>(() => JsonSerializer.Deserialize(incomplete, type, web));
+    }
+
+    [Fact]
+    public void Generated_contracts_give_a_struct_its_defaults_only_for_absent_properties()
+    {
+        var web = new JsonSerializerOptions(JsonSerializerDefaults.Web) { TypeInfoResolver = Generated.Default };
+        TypedJson.Align(web);
+
+        Assert.Equal(new Line("a", 1, null), JsonSerializer.Deserialize<Line>("""{"item":"a","price":1}""", web));
+        Assert.Equal(new Line("a", 1, null, 0, null), JsonSerializer.Deserialize<Line>("""{"item":"a","price":1,"count":0,"size":null}""", web));
+        Assert.Equal(2, JsonSerializer.Deserialize<Pack>("""{"count":2}""", web).Count);
     }
 
     [Fact]
@@ -143,7 +154,13 @@ public sealed partial class WebJsonTests
     private readonly record struct Line(
         string Item, [property: JsonPropertyName("price")] long Cents, string? Note, int Count = 1, Old.Size? Size = Old.Size.Large, bool IsGift = false);
 
+    private readonly record struct Pack(int Count = 1)
+    {
+        public required int Count { get; init; } = Count;
+    }
+
     [JsonSourceGenerationOptions(IncludeFields = true)]
+    [JsonSerializable(typeof(Pack))]
     [JsonSerializable(typeof(Line))]
     [JsonSerializable(typeof((int, int)))]
     private sealed partial class Generated : JsonSerializerContext;
