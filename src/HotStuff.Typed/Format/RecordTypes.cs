@@ -68,6 +68,9 @@ internal static class RecordTypes
         if (Nullable.GetUnderlyingType(type) is not null)
             return null;
         var json = TypedJson.In(TypedJson.Latest).GetTypeInfo(type);
+        // Its cases would escape these checks.
+        if (json.Kind == JsonTypeInfoKind.Union)
+            return $"{NameOf(type)} is a union, whose JSON does not name its case: use an abstract record with [JsonDerivedType]";
         if (json is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null, CreateObject: null, ConstructorAttributeProvider: null })
             return $"{NameOf(type)} cannot be read back: give it one public constructor, or name its subtypes with [JsonDerivedType]";
         var members = MembersOf(type, TypedJson.Latest).ToList();

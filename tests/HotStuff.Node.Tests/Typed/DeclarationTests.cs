@@ -22,6 +22,7 @@ public sealed class DeclarationTests
     [InlineData(typeof(With<int, IDisposable>), "IDisposable cannot be read back")]
     [InlineData(typeof(With<int, IReadOnlyDictionary<string, int>>), "has another order")]
     [InlineData(typeof(With<int, ImmutableSortedSet<(string, int)>>), "is sorted by each machine's culture")]
+    [InlineData(typeof(With<int, Either?>), "Either is a union")]
     [InlineData(typeof(With<int, ImmutableStack<int>>), "is read back in reverse")]
     [InlineData(typeof(With<int, System.Numerics.BigInteger>), "would be lost")]
     [InlineData(typeof(With<int, PrivatelySet>), "PrivatelySet.Cents would be lost")]
@@ -93,6 +94,8 @@ public sealed class DeclarationTests
     private sealed record Derived(int Most = 0) : Base(Most);
 
     private sealed record Converted([property: JsonConverter(typeof(JsonStringEnumConverter))] DayOfWeek Day);
+
+    private union Either(int, DateTime);
 
     private record Payment(int Cents);
 
