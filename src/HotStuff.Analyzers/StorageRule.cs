@@ -142,6 +142,8 @@ internal sealed class StorageRule
             return;
         if (named.AllInterfaces.Any(one => one.SpecialType == SpecialType.System_Collections_IEnumerable))
             VisitCollection(named, name, depth + 1);
+        else if (IsOfFramework(named) && named.Name == "Uri")
+            Add($"{name} is a Uri, and versions of .NET differ in which URIs they read: use string");
         else if (IsOfFramework(named))
             named.TypeArguments.ToList().ForEach(part => Visit(part, name, depth + 1));
         else

@@ -199,6 +199,7 @@ public sealed class AnalyzerTests
         Assert.Equal(rule, await FindAsync($"{row} class Machine : TypedStateMachine {{ readonly Table<int, Row> _rows = new(\"a\"); }}"));
 
     [Theory]
+    [InlineData("record Row(Uri[] Links);", "Row.Links is a Uri")]
     [InlineData("record Row(System.Collections.ObjectModel.ReadOnlyCollection<int> Items);", "Row.Items cannot")]
     [InlineData("record Row(ImmutableArray<Part> Parts); record Part(ArraySegment<byte>? Bytes);", "Part.Bytes cannot")]
     [InlineData("record Row(ILookup<int, int> Groups);", "Row.Groups cannot")]
