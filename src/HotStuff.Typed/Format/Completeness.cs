@@ -44,7 +44,7 @@ internal static class Completeness
             return null;
         if (type.Kind == JsonTypeInfoKind.Object)
         {
-            var subtype = SubtypeOf(json, type);
+            var subtype = RecordTypes.SubtypeOf(json, type);
             return ProblemInRecord(json, subtype, subtype == type ? declared : Annotation.Unknown);
         }
 
@@ -93,29 +93,16 @@ internal static class Completeness
         return null;
     }
 
-    private static JsonTypeInfo SubtypeOf(JsonElement record, JsonTypeInfo type)
-    {
-        if (type.PolymorphismOptions is not { } subtypes || !record.TryGetProperty(subtypes.TypeDiscriminatorPropertyName, out var tag))
-            return type;
-        var name = tag.ValueKind == JsonValueKind.Number ? Invariant($"{tag.GetInt32()}") : tag.ToString();
-        return TypeOf(RecordTypes.SubtypeNamed(name, type), type.Options);
-    }
-
-    private static JsonTypeInfo TypeOf(Type part, JsonSerializerOptions options) =>
-        options.GetTypeInfo(Nullable.GetUnderlyingType(part) ?? part);
-
-    // A collection with a converter of its own has no element type.
-    private static Element? ElementOf(JsonTypeInfo type) =>
-        (ValueConverters.SortsOrdinally(type.Type) ? type.Type.GenericTypeArguments[^1] : type.ElementType) is { } element
-            ? new Element(TypeOf(element, type.Options), Annotation.OfElements(type.Type, element))
-            : null;
+    private static Element? ElementOf(JsonTypeInfo type) => RecordTypes.ElementTypeOf(type) is { } element
+        ? new Element(RecordTypes.ContractOf(element, type.Options), Annotation.OfElements(type.Type, element))
+        : null;
 
     // Members of later versions have a converter that rejects them.
     private static Member[] MembersOf(JsonTypeInfo type) =>
     [
         .. type.Properties.Where(member => member is { CustomConverter: null, IsExtensionData: false }).Select(member => new Member(
             member.Name,
-            TypeOf(member.PropertyType, type.Options),
+            RecordTypes.ContractOf(member.PropertyType, type.Options),
             Annotation.Of((MemberInfo)member.AttributeProvider!, type.Type),
             AcceptsNull: member.IsSetNullable,
             IsOfGenericType: ((MemberInfo)member.AttributeProvider!).DeclaringType!.IsGenericType,

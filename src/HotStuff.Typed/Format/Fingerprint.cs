@@ -99,6 +99,6 @@ internal static class Fingerprint
         var part = type.ElementType
             ?? subtypes.Prepend(type).SelectMany(one => one.Properties)
                 .FirstOrDefault(member => member.Name == name && member.CustomConverter is null)?.PropertyType;
-        return part is null ? null : type.Options.GetTypeInfo(Nullable.GetUnderlyingType(part) ?? part);
+        return part is null ? null : RecordTypes.ContractOf(part, type.Options);
     }
 }

@@ -4,6 +4,7 @@ using System.Collections.Frozen;
 using System.Collections.Immutable;
 using System.Globalization;
 using System.Reflection;
+using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
 namespace HotStuff.Typed;
@@ -48,6 +49,26 @@ internal static class RecordTypes
     /// <summary>The subtype with a discriminator; the type itself if there is none.</summary>
     public static Type SubtypeNamed(string name, JsonTypeInfo type) => type.PolymorphismOptions?.DerivedTypes
         .FirstOrDefault(one => Convert.ToString(one.TypeDiscriminator, CultureInfo.InvariantCulture) == name).DerivedType ?? type.Type;
+
+    /// <summary>The subtype that a value's discriminator names; the type itself if it has none.</summary>
+    public static JsonTypeInfo SubtypeOf(JsonElement value, JsonTypeInfo type)
+    {
+        if (type.PolymorphismOptions is not { } subtypes || value.ValueKind != JsonValueKind.Object
+            || !value.TryGetProperty(subtypes.TypeDiscriminatorPropertyName, out var tag))
+        {
+            return type;
+        }
+
+        var name = tag.ValueKind == JsonValueKind.Number ? tag.GetInt32().ToString(CultureInfo.InvariantCulture) : tag.ToString();
+        return ContractOf(SubtypeNamed(name, type), type.Options);
+    }
+
+    public static JsonTypeInfo ContractOf(Type part, JsonSerializerOptions options) =>
+        options.GetTypeInfo(Nullable.GetUnderlyingType(part) ?? part);
+
+    // A collection with a converter of its own has no element type.
+    public static Type? ElementTypeOf(JsonTypeInfo type) =>
+        ValueConverters.SortsOrdinally(type.Type) ? type.Type.GenericTypeArguments[^1] : type.ElementType;
 
     /// <summary>Describes the first problem of a type, ignoring the types that it contains; null if there is none.</summary>
     public static string? Problem(Type type, int latestVersion)

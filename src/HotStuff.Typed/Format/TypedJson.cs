@@ -54,10 +54,10 @@ internal static class TypedJson
         object? value, JsonTypeInfo type, JsonText text, int maxDepth = MaxRowDepth, ReadOnlySpan<byte> head = default)
     {
         if (text == JsonText.Escaped)
-            return [.. head, .. JsonSerializer.SerializeToUtf8Bytes(value, type)];
+            return PinnedDoubles.Shorten([.. head, .. JsonSerializer.SerializeToUtf8Bytes(value, type)], head.Length, type);
         using var json = JsonBuffer.Rent(maxDepth);
         JsonSerializer.Serialize(json.Writer, value, type);
-        return [.. head, .. json.Written];
+        return PinnedDoubles.Shorten([.. head, .. json.Written], head.Length, type);
     }
 
     /// <summary>Makes a web API's options accept the values that replicas accept, and write them in the same form.</summary>
@@ -123,7 +123,7 @@ internal static class TypedJson
             MaxDepth = rules.MaxDepth,
             PropertyNamingPolicy = JsonNamingPolicy.CamelCase,
             TypeInfoResolver = new DefaultJsonTypeInfoResolver().WithAddedModifier(type => Adjust(type, rules)),
-            Converters = { new ValueConverters(rules.Version), new OffsetConverter() },
+            Converters = { new ValueConverters(rules.Version), new OffsetConverter(), new VersionConverter(), new FillableSets() },
         };
         options.MakeReadOnly();
         return options;

@@ -88,7 +88,9 @@ internal sealed class ValueConverters(int version) : JsonConverterFactory
     }
 }
 
-/// <summary>Rejects a time without an offset, which each machine would read in its own time zone.</summary>
+/// <summary>
+/// Rejects a time without an offset, which each machine would read in its own time zone, and the hour 24, which .NET 10 does not read.
+/// </summary>
 internal sealed class OffsetConverter : JsonConverter<DateTimeOffset>
 {
     private static readonly JsonConverter<DateTimeOffset> Default = System.Text.Json.Serialization.Metadata.JsonMetadataServices
@@ -98,18 +100,18 @@ internal sealed class OffsetConverter : JsonConverter<DateTimeOffset>
     {
         // A stored time needs no string.
         if (reader is { TokenType: JsonTokenType.String, ValueIsEscaped: false, ValueSpan: [.., (byte)'+', _, _, (byte)':', _, _] }
-            && reader.TryGetDateTimeOffset(out var time))
+            && reader.ValueSpan.IndexOf("T24"u8) < 0 && reader.TryGetDateTimeOffset(out var time))
         {
             return time;
         }
 
-        RequireOffset(reader.GetString());
+        Check(reader.GetString());
         return reader.GetDateTimeOffset();
     }
 
     public override DateTimeOffset ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
     {
-        RequireOffset(reader.GetString());
+        Check(reader.GetString());
         return Default.ReadAsPropertyName(ref reader, typeToConvert, options);
     }
 
@@ -119,9 +121,11 @@ internal sealed class OffsetConverter : JsonConverter<DateTimeOffset>
     public override void WriteAsPropertyName(Utf8JsonWriter writer, DateTimeOffset value, JsonSerializerOptions options) =>
         Default.WriteAsPropertyName(writer, value, options);
 
-    private static void RequireOffset(string? time)
+    private static void Check(string? time)
     {
         if (time?.IndexOf('T', StringComparison.Ordinal) is not (> 0 and var start) || !time.AsSpan(start).ContainsAny("Z+-"))
             throw new JsonException("A time needs its offset, such as Z.");
+        if (time.Contains("T24", StringComparison.Ordinal))
+            throw new JsonException("A time's hour must be below 24.");
     }
 }
