@@ -71,12 +71,13 @@ internal sealed class StatusReporter(
         var heard = connected.Where(peer => !actors.Counters.Peers.IsSilent(peer, links.Count, time)).ToHashSet();
         if (heard.Count == 0)
             Volatile.Write(ref _aloneAt, time.GetTimestamp());
+        var aloneAt = Math.Max(Volatile.Read(ref _aloneAt), actors.Counters.Peers.DeafAt(links.Count, time));
         var report = new NodeReport(Describe(inquiry), inquiry.Holdings)
         {
             Protocol = inquiry.Replica,
             Connected = connected,
             Heard = heard,
-            HasJustJoined = heard.Count > 0 && time.GetElapsedTime(Volatile.Read(ref _aloneAt)) < JoiningTime,
+            HasJustJoined = heard.Count > 0 && time.GetElapsedTime(aloneAt) < JoiningTime,
             Foreign = links.Where(link => link is { IsPresent: true, IsForeign: true }).Select(link => link.Address.Replica).ToHashSet(),
             Busy = inquiry.Busy,
             Storage = inquiry.Storage,

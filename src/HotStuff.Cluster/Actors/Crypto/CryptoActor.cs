@@ -73,7 +73,7 @@ internal sealed class CryptoActor : UntypedActor
             case PeersChanged changed:
                 // A peer that has just connected needs time to send something.
                 foreach (var peer in (changed with { NextResend = null }).ToCatchUp(_peers))
-                    _setup.Counters.Peers.Heard(peer, _setup.Time.GetTimestamp());
+                    _setup.Counters.Peers.Heard(peer, changed.Peers.Links.Count(), _setup.Time);
                 _peers = changed.Peers;
                 break;
             case ConsensusReady ready:
@@ -184,7 +184,7 @@ internal sealed class CryptoActor : UntypedActor
         if (message is ProtocolMessage protocol && protocol.Message.Epoch == _setup.Epoch && outcome.Refusal is null
             && (frame.Source is null || frame.Source.Peer == message.From))
         {
-            _setup.Counters.Peers.Heard(message.From, _setup.Time.GetTimestamp());
+            _setup.Counters.Peers.Heard(message.From, _peers.Links.Count(), _setup.Time);
         }
 
         if (outcome.Refusal is Refusal.BadSignature)

@@ -78,6 +78,23 @@ public sealed class CryptoActorTests : ActorTests
     }
 
     [Fact]
+    public void A_node_that_wakes_from_a_freeze_remembers_that_it_has_heard_nobody()
+    {
+        var time = new ManualTime();
+        var actor = ActorOfAsTestActorRef<CryptoActor>(Props(time));
+        Introduce(actor);
+        time.Advance(TimeSpan.FromSeconds(9));
+
+        foreach (var seconds in (int[])[1, 6])
+        {
+            actor.Tell(Encoded(new NextView(new(2), Validators.Certify(_block), null)).Received());
+            time.Advance(TimeSpan.FromSeconds(seconds));
+        }
+
+        Assert.Equal(TimeSpan.FromSeconds(7), time.GetElapsedTime(_counters.Peers.DeafAt(peers: 3, time)));
+    }
+
+    [Fact]
     public void A_peer_is_silent_unless_its_own_connection_carries_its_messages()
     {
         var time = new ManualTime();
