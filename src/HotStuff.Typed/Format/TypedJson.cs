@@ -6,12 +6,15 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace HotStuff.Typed;
 
-/// <summary>How JSON has text beyond ASCII, and the special characters of HTML.</summary>
+/// <summary>How JSON has text beyond ASCII, the special characters of HTML, and four doubles.</summary>
 internal enum JsonText
 {
     Utf8,
 
-    /// <summary>As in typed format 1.</summary>
+    /// <summary>As in typed formats 2 to 4. See <see cref="PinnedDoubles"/>.</summary>
+    Utf8WithPinnedDoubles,
+
+    /// <summary>As in typed format 1, which has those doubles too.</summary>
     Escaped,
 }
 
@@ -57,7 +60,8 @@ internal static class TypedJson
             return PinnedDoubles.Shorten([.. head, .. JsonSerializer.SerializeToUtf8Bytes(value, type)], head.Length, type);
         using var json = JsonBuffer.Rent(maxDepth);
         JsonSerializer.Serialize(json.Writer, value, type);
-        return PinnedDoubles.Shorten([.. head, .. json.Written], head.Length, type);
+        byte[] written = [.. head, .. json.Written];
+        return text == JsonText.Utf8 ? written : PinnedDoubles.Shorten(written, head.Length, type);
     }
 
     /// <summary>Makes a web API's options accept the values that replicas accept, and write them in the same form.</summary>

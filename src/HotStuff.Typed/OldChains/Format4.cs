@@ -3,6 +3,8 @@ namespace HotStuff.Typed;
 /// <summary>How typed format 4 differs from format 5.</summary>
 internal class Format4Rules(MachineState state, StoredResponses responses) : FormatRules(state, responses)
 {
+    public override JsonText Text => JsonText.Utf8WithPinnedDoubles;
+
     public override long DefaultBudget => OperationBudget.Unlimited;
 
     public override bool HasInvariantCulture => false;

@@ -6,7 +6,7 @@ using System.Text.Json.Serialization;
 
 namespace HotStuff.Typed.Tests;
 
-/// <summary>JSON that .NET 11 reads or writes unlike .NET 10. The expected results are those on .NET 10, in every typed format.</summary>
+/// <summary>JSON that .NET 11 reads or writes unlike .NET 10. The formats that have run on .NET 10 keep its results.</summary>
 public sealed class RuntimeVersionTests
 {
     private const string Long = "2.9802322387695312E-08";
@@ -48,8 +48,11 @@ public sealed class RuntimeVersionTests
     [InlineData("-2.98023223876953125e-8", $"-{Short}")]
     [InlineData("4.1045368012983762E-289", "4.104536801298376E-289")]
     [InlineData("1.4901161193847656E-08", "1.4901161193847656E-08")]
-    public void Two_powers_of_two_are_stored_and_returned_with_a_digit_less(string sent, string written) =>
-        AssertEchoes("number", sent, written);
+    public void Before_format_5_two_powers_of_two_are_stored_and_returned_with_a_digit_less(string sent, string written) =>
+        AssertEchoes("number", sent, written, formats: [1, 2, 3, 4]);
+
+    [Fact]
+    public void Format_5_stores_and_returns_them_exactly() => AssertEchoes("number", Long, Long, formats: [5]);
 
     [Theory]
     [InlineData(typeof(double?), "#")]
@@ -65,7 +68,7 @@ public sealed class RuntimeVersionTests
         var contract = TypedJson.In(1).GetTypeInfo(type);
         var value = JsonSerializer.Deserialize(With(Long), contract);
 
-        foreach (var text in Enum.GetValues<JsonText>())
+        foreach (var text in (JsonText[])[JsonText.Escaped, JsonText.Utf8WithPinnedDoubles])
             Assert.Equal($"head{With(Short)}", Encoding.UTF8.GetString(TypedJson.Write(value, contract, text, head: "head"u8)));
 
         string With(string number) => pattern.Replace("#", number, StringComparison.Ordinal).Replace("@", Long, StringComparison.Ordinal);
@@ -75,11 +78,11 @@ public sealed class RuntimeVersionTests
     public void A_collection_that_is_also_a_read_only_set_is_read() => AssertEchoes("tags", "[2,1]", "[2,1]");
 
     /// <summary>Expects a member's JSON in the response and in the row; null for a command that is not understood.</summary>
-    private static void AssertEchoes(string member, string json, string? expected)
+    private static void AssertEchoes(string member, string json, string? expected, int[]? formats = null)
     {
         var command = Machines.Command(1, nameof(Put), $"{{\"{member}\":{json}}}");
         string[] rows = expected is null ? [] : [$"{{\"{member}\":{expected}}}"];
-        for (var format = 1; format <= 5; format++)
+        foreach (var format in formats ?? [1, 2, 3, 4, 5])
         {
             var machine = new Echo();
 
