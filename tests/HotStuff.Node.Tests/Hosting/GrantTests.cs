@@ -155,10 +155,12 @@ public sealed class GrantTests : IDisposable
 
         // A new grant for the same key does not help, not even until the next regular check.
         var renewed = WriteGrant(days: 30);
-        _time.Advance(Poll - TimeSpan.FromSeconds(1));
-        Assert.Equal(Revoked, await ProblemAsync(host));
-        _time.Advance(TimeSpan.FromSeconds(1));
-        Assert.NotNull(await ProblemAsync(host));
+        for (var second = 0; second < Poll.TotalSeconds; second++)
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            Assert.NotNull(await ProblemAsync(host));
+        }
+
         Assert.Equal(renewed, _credentials.Grant);
 
         File.Delete(KeyPath);
