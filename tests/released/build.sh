@@ -5,6 +5,7 @@
 release=34d047e4
 
 # The changelog's step for .NET 11, as a script for sed -E on a project file of the release.
+# shellcheck disable=SC2034
 retarget='s/net10\.0/net11.0/; /"Microsoft\.AspNetCore\./s/"10\.[0-9.]+"/"11.0.1"/; /"Akka\./s/"1\.5\.74"/"1.5.75"/'
 
 # check_out FOLDER
