@@ -29,6 +29,15 @@ public sealed class PossibleLossesTests(ITestOutputHelper output) : IDisposable
     public void Large_blocks_are_in_their_files_whatever_a_power_loss_leaves_also_when_files_are_used_again() =>
         LoseAgainAndAgain("vote with files", seed: 3, starts: 6, losses: 30);
 
+    [Fact]
+    public void A_recorded_call_is_read_although_another_thread_has_interrupted_its_line()
+    {
+        var file = Path.Combine(_directory, "calls");
+        File.WriteAllLines(file, [@"7 unlink(""\x2f\x64"" <unfinished ...>", "8 +++ exited with 0 +++", "7 <... unlink resumed>) = 0"]);
+
+        Assert.Equal("unlink", Assert.Single(SystemCalls.Read(file, "/d")).Name);
+    }
+
     private void LoseAgainAndAgain(string work, int seed, int starts, int losses)
     {
         var random = new Random(seed);

@@ -38,7 +38,7 @@ internal static class SystemCalls
                 || call[end + 3] is '-' or '?')
                 continue;
             var name = call[..call.IndexOf('(', StringComparison.Ordinal)];
-            var arguments = call[(name.Length + 1)..end].TrimEnd().TrimEnd(')').Split(", ");
+            var arguments = call[(name.Length + 1)..end].TrimEnd(' ', ')').Split(", ");
             var path = name is "rename" or "unlink" or "mkdir" ? Text(arguments[0]) : PathOf(name == "openat" ? call[end..] : arguments[0]);
             if (path == root || path.StartsWith(root + "/", StringComparison.Ordinal))
                 calls.Add((name, ChangeOf(name, path, arguments), null));
