@@ -19,7 +19,15 @@ internal static class Program
             builder.Services.AddTypedReplica<Till>();
         if (builder.Configuration["Worker"] is { } mistake)
             builder.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<Worker>(services, mistake));
-        await builder.Build().RunAsync();
+        try
+        {
+            await builder.Build().RunAsync();
+        }
+        catch (Exception) when (args.Contains("--Worker=is-caught", StringComparer.Ordinal))
+        {
+            await Console.Error.WriteLineAsync("the host has failed");
+        }
+
         // As is common around Serilog. It overrides Environment.ExitCode.
         return 0;
     }

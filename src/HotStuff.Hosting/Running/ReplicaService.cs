@@ -71,9 +71,9 @@ internal sealed class ReplicaService(
         var workers = WorkersThatStopTheHost();
         _ = host.ApplicationStopping.Register(() =>
         {
-            // .NET stops the host for them with exit code 0, which a service manager takes for a wish to stay down.
+            // A program that catches their exception may return 0, which a service manager takes for a wish to stay down.
             if (OwnsProcess && workers.Exists(worker => worker.ExecuteTask is { IsCompleted: true, IsCompletedSuccessfully: false }))
-                OwnProcess.FailAtExit();
+                failure.ExpectFailedWorker();
             if (!host.ApplicationStarted.IsCancellationRequested)
                 failure.ExpectCancellation();
         });

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace HotStuff.Hosting;
 
-/// <summary>Turns an uncaught startup failure into one line and an exit code, instead of a core dump.</summary>
+/// <summary>Turns an uncaught failure of the host into one line and an exit code, instead of a core dump.</summary>
 internal sealed class StartFailure(ILoggerFactory loggers, LogLevelOverride filters)
 {
     // As in hotstuff node: tells service managers that restarting will not help.
@@ -36,15 +36,24 @@ internal sealed class StartFailure(ILoggerFactory loggers, LogLevelOverride filt
     public void ExpectCancellation()
     {
         filters.SilenceHost();
-        AppDomain.CurrentDomain.UnhandledException += (_, unhandled) =>
-        {
-            if (unhandled.ExceptionObject is not OperationCanceledException)
-                return;
-            loggers.Dispose();
-            Environment.Exit(Environment.ExitCode);
-        };
+        ExitOn<OperationCanceledException>();
+    }
+
+    /// <summary>The host has logged the failure of a background service, and throws it again when it has stopped.</summary>
+    public void ExpectFailedWorker()
+    {
+        OwnProcess.FailAtExit();
+        ExitOn<Exception>();
     }
 
     private static bool Is(HotStuffException problem, object? thrown) =>
         thrown == problem || (thrown is AggregateException { InnerExceptions: [var only] } && Is(problem, only));
+
+    private void ExitOn<TException>() => AppDomain.CurrentDomain.UnhandledException += (_, unhandled) =>
+    {
+        if (unhandled.ExceptionObject is not TException)
+            return;
+        loggers.Dispose();
+        Environment.Exit(Environment.ExitCode);
+    };
 }

@@ -12,6 +12,7 @@ public sealed class FailedWorkerTests : IDisposable
     [Theory]
     [InlineData("throws", 1)]
     [InlineData("times-out", 1)]
+    [InlineData("is-caught", 1)]
     [InlineData("stops", 0)]
     public async Task A_failed_background_service_is_an_exit_code_of_1_although_the_program_returns_0(string worker, int exitCode)
     {
