@@ -17,6 +17,35 @@ public sealed class HistoryLinkTests(ITestOutputHelper output)
             Latecomer = Enum.Parse<Latecomer>(disk),
         }).HoldsWith(reached, "disasters");
 
+    /// <summary>The snapshot of the closing block races with the next epoch, so one schedule is not enough.</summary>
+    [Fact]
+    public void A_validator_that_has_missed_a_restore_signs_no_second_checkpoint_at_the_height_of_the_closing_block()
+    {
+        const int Due = NodePlan.MinSnapshotBlocks;
+        var spec = (Scenario.Of() with
+        {
+            Protocol = "fast",
+            Script = async world =>
+            {
+                await world.Workload.WorkAsync(SimulatedProcess.Current, blocks: Due - 1);
+                await new Disaster(world, LifeEvent.Disaster).RunAsync();
+                if (world.Chain.Find(new Consensus.Height(Due + 1)) is { IsOpening: true })
+                    world.Count("snapshots of a closing block");
+            },
+        }).With(plan => plan with
+        {
+            Latecomer = Latecomer.OldDisk,
+            IsTyped = false,
+            LostBlocks = Due,
+            Limits = plan.Limits with { PagedCheckpoints = false },
+        });
+
+        var runs = Enumerable.Range(1, 4).Select(seed => NodeWorld.Run(seed, spec)).ToList();
+
+        Assert.All(runs, run => Assert.Null(run.Violation));
+        Assert.Contains(runs, run => run.Counts.ContainsKey("snapshots of a closing block"));
+    }
+
     [Theory]
     [InlineData(nameof(Mishap.LostEpoch))]
     [InlineData(nameof(Mishap.None))]

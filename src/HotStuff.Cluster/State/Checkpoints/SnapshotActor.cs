@@ -123,8 +123,12 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
         return true;
     }
 
-    /// <summary>Only the validators of a block's epoch sign its checkpoint, while that epoch is the current one.</summary>
-    private bool MaySign(Block? block) => block?.Epoch == _setup.Committee.Epoch && _setup.Committee.Contains(_setup.Signer.Replica);
+    /// <summary>
+    /// Only the validators of a block's epoch sign its checkpoint, and only until they know that epoch's end. If a restore has ended it,
+    /// they may have signed a lost block of the same height.
+    /// </summary>
+    private bool MaySign(Block? block) =>
+        block?.Epoch == _setup.Committee.Epoch && Counts(block.Epoch) && _setup.Committee.Contains(_setup.Signer.Replica);
 
     /// <summary>Signatures of an ended epoch may be of another history, and must not discard the state.</summary>
     private bool Counts(Epoch epoch) => _setup.Membership.Now.History.EndOf(epoch) is null;

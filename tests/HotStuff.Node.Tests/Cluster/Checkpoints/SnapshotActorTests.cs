@@ -169,6 +169,22 @@ public sealed class SnapshotActorTests : ActorTests
     }
 
     [Fact]
+    public void A_snapshot_of_an_epoch_that_is_known_to_have_ended_is_kept_and_not_signed_even_after_a_restart()
+    {
+        var (epochs, setup) = (EpochChain.Of(Validators.Genesis), Setup(_store));
+        var actor = Start(setup);
+        var ended = epochs.EndAt(_blocks[^1], epochs.Renewing(4), Validators.Signers);
+        Assert.True(setup.Membership.Follow(ended.HandoverOf(Epoch.Genesis)!));
+
+        Take(10, actor);
+        Start(setup);
+        Clock.Advance(SnapshotActor.Repetition);
+
+        Assert.Equal(new Height(10), Assert.Single(_store.Snapshots.All).Height);
+        _peers[1].ExpectNoMsg(TimeSpan.Zero);
+    }
+
+    [Fact]
     public void One_replica_with_a_different_state_stops_no_node_and_its_share_is_not_counted()
     {
         Take(10);
@@ -270,9 +286,11 @@ public sealed class SnapshotActorTests : ActorTests
 
     private static byte[] Contents(int height, int contents) => [.. Enumerable.Repeat((byte)contents, 100 + height)];
 
-    private IActorRef Start(MemoryStore? store = null, IReplicaSigner? signer = null)
+    private IActorRef Start(MemoryStore? store = null, IReplicaSigner? signer = null) => Start(Setup(store ?? _store, signer));
+
+    private IActorRef Start(SnapshotSetup setup)
     {
-        var actor = ActorOfAsTestActorRef<SnapshotActor>(SnapshotActor.Props(Setup(store ?? _store, signer)));
+        var actor = ActorOfAsTestActorRef<SnapshotActor>(SnapshotActor.Props(setup));
         actor.Tell(Changed([.. new[] { 1, 2, 3 }.Select(peer => Proven(peer, _peers[peer]))]));
         return actor;
     }
