@@ -35,10 +35,12 @@ internal sealed class DeferredFrames(long maxBytes, TimeProvider time)
     public bool TryAdd(OutboundFrame frame, Urgency urgency, ObserverNodes? among)
     {
         ref var bytes = ref _bytes[(int)urgency];
-        if (bytes > 0 && bytes + frame.Shared.Length > maxBytes / (among?.Parts ?? 1))
+        var queue = _queues[(int)urgency];
+        // A peer can ask for answers that are much smaller than the objects that hold them.
+        if (bytes > 0 && bytes + frame.Shared.Length + ((long)queue.Count * PeerRef.Overhead) > maxBytes / (among?.Parts ?? 1))
             return false;
         bytes += frame.Shared.Length;
-        _queues[(int)urgency].Enqueue(new Waiting(frame, urgency, time.GetTimestamp()));
+        queue.Enqueue(new Waiting(frame, urgency, time.GetTimestamp()));
         return true;
     }
 

@@ -14,7 +14,7 @@ namespace HotStuff.Network;
 internal sealed class PeerRef(IInternalActorRef remote, OutboundConnections links, TimeProvider time, TimeSpan window, long maxBytes)
     : MinimalActorRef
 {
-    /// <summary>The bytes of memory that Akka.Remote needs for each buffered message, in addition to its payload.</summary>
+    /// <summary>The bytes of memory that a queued message needs, here or in Akka.Remote, in addition to its payload.</summary>
     public const int Overhead = 256;
 
     private readonly Address _peer = remote.Path.Address;

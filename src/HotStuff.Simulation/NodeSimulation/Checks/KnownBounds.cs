@@ -57,8 +57,7 @@ internal static class KnownBounds
             ),
             (128, ["ClientKeys._young", "ClientKeys._old"]),
             (Math.Max(settings.Gateway.MaxConnections + 64, 2 * settings.Consensus.MaxConnections), ["ConnectionLimit._slots"]),
-            // The limit is in bytes, and the queued frames are batches and blocks.
-            (settings.Consensus.MaxQueuedBytes / 64, ["DeferredFrames._queues"]),
+            (settings.Consensus.MaxQueuedBytes / Network.PeerRef.Overhead, ["DeferredFrames._queues"]),
             (2 * GroupCommit.MaxWaiting, ["GroupCommit._waiting"]),
             (WaitingQueries.MaxBytesInAll / WaitingQueries.Overhead, ["QueryScheduler._waiting", "ChangePusher._waiting"]),
         ];

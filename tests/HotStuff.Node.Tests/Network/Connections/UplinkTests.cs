@@ -104,6 +104,19 @@ public sealed class UplinkTests : IDisposable
     }
 
     [Fact]
+    public void Tiny_answers_that_a_peer_does_not_read_take_no_more_memory_than_the_limit()
+    {
+        var frames = new DeferredFrames(Megabyte, _time);
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        // The size of the answer to a request for an unknown snapshot.
+        while (frames.TryAdd(new OutboundFrame(Manifests.SnapshotResponse, new byte[22]), Urgency.CatchUp, among: null))
+            continue;
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, Megabyte / 2, Megabyte);
+    }
+
+    [Fact]
     public void A_frame_that_became_obsolete_while_it_waited_is_dropped_and_frees_its_capacity()
     {
         var (queue, isObsolete) = (Connect(_arrived), false);
