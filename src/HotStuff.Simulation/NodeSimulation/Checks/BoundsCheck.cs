@@ -5,6 +5,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using Akka.Actor;
 using HotStuff.Cluster;
+using HotStuff.Network;
 using HotStuff.StateMachine;
 
 namespace HotStuff.NodeSimulation;
@@ -38,6 +39,10 @@ internal sealed class BoundsCheck
 
     /// <summary>The fields that hold most of <see cref="Bytes"/>.</summary>
     public string Largest => string.Join(", ", _bytes.OrderByDescending(held => held.Value).Take(3).Select(held => $"{held}"));
+
+    /// <summary>The part of <see cref="Bytes"/> that waits to be sent to the replica at a host.</summary>
+    public long QueuedFor(string host) =>
+        _seen.OfType<SocketConnection>().Where(link => link.RemoteAddress.Host == host).Sum(link => link.Backlog.Bytes);
 
     /// <summary>Describes a collection of the node that exceeds its bound; null if there is none.</summary>
     public string? FindExcess(ReplicaNode node, Dictionary<string, long> bounds)

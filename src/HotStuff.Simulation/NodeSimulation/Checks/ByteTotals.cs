@@ -37,7 +37,11 @@ internal sealed class ByteTotals(NodeWorld world)
         // Results can be much larger than their commands, so they have their own limit. The buffer of their copy grows by doubling.
         var results = 3 * world.Operator.Epochs.Max(epoch => epoch.Limits.KeptResultBytes);
         var bound = (2048 * KiB) + (world.Nodes.Count * 256 * KiB) + (4 * _blockBytes) + Math.Min(held.ResultBytes, results);
-        Require(node, $"holds in memory ({held.Largest})", held.Bytes, bound);
+        // A Byzantine peer may ask faster than it reads, until its send queue is full. All observers together have one peer's limit.
+        var unread = world.Nodes.Where(peer => peer.IsByzantine)
+            .GroupBy(peer => world.Operator.Epochs.Any(epoch => epoch.FindObserver(peer.Id) is not null) ? null : peer)
+            .Sum(share => Math.Min(share.Sum(peer => held.QueuedFor(peer.Address.Host)), node.Settings.Consensus.MaxQueuedBytes));
+        Require(node, $"holds in memory ({held.Largest})", held.Bytes, bound + unread);
     }
 
     public void CheckTrafficAndDisks()

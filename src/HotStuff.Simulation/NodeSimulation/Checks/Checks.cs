@@ -69,7 +69,10 @@ internal static class Checks
     /// </summary>
     public const string CutOff = nameof(CutOff);
 
-    /// <summary>Collections stay within <see cref="KnownBounds"/>. Memory, disk use and traffic are in proportion to the blocks.</summary>
+    /// <summary>
+    /// Collections stay within <see cref="KnownBounds"/>. Memory, disk use and traffic are in proportion to the blocks, apart from the
+    /// answers to Byzantine peers.
+    /// </summary>
     public const string Bounded = nameof(Bounded);
 
     /// <summary>The service's own invariant holds, and its state machine does not throw.</summary>

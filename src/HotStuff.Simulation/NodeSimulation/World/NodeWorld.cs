@@ -165,6 +165,18 @@ internal sealed class NodeWorld
         _violation ??= new NodeViolation(check, Archives?.WithoutRoot(what) ?? what, Agenda.Now, cause);
     }
 
+    /// <summary>Checks the memory of an honest node that is up, and returns the bytes that it holds.</summary>
+    public long CheckBounds(SimulatedNode node)
+    {
+        if (node is not { IsByzantine: false, Node: { } running })
+            return 0;
+        var check = new BoundsCheck();
+        if (check.FindExcess(running, KnownBounds.Of(node.Settings, Operator.Epochs)) is { } excess)
+            Fail(Checks.Bounded, $"on {node.Id}, {excess}");
+        Totals.CheckMemory(node, check);
+        return check.Bytes;
+    }
+
     private Task Watch(SimulatedProcess process, Func<Task> work) => process.Run(async () =>
     {
         try
@@ -274,15 +286,5 @@ internal sealed class NodeWorld
         }
 
         return null;
-    }
-
-    private void CheckBounds(SimulatedNode node)
-    {
-        if (node is not { IsByzantine: false, Node: { } running })
-            return;
-        var check = new BoundsCheck();
-        if (check.FindExcess(running, KnownBounds.Of(node.Settings, Operator.Epochs)) is { } excess)
-            Fail(Checks.Bounded, $"on {node.Id}, {excess}");
-        Totals.CheckMemory(node, check);
     }
 }
