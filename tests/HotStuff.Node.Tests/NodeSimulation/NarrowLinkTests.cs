@@ -1,3 +1,4 @@
+using HotStuff.Cluster;
 using HotStuff.Crypto;
 
 namespace HotStuff.NodeSimulation.Tests;
@@ -24,6 +25,34 @@ public sealed class NarrowLinkTests
 
         Assert.Null(run.Violation);
         Assert.InRange(run.Counts["bytes committed on narrow links"], 30 * FiveMegabits, 90 * FiveMegabits);
+    }
+
+    [Fact]
+    public void A_vote_on_a_full_link_waits_behind_a_few_fragments_and_not_behind_a_full_socket()
+    {
+        List<long> bytesAhead = [];
+        var spec = new NodeSpec { Faults = [NarrowPlan.Fault], Script = WatchVotesAsync }.With(plan => plan with
+        {
+            Narrow = new NarrowPlan { Megabits = 5, CommandBytes = Value, Callers = 200 },
+            Limits = ChainOptions.Default.Limits,
+            Healed = TimeSpan.FromSeconds(15),
+        });
+
+        Assert.Null(NodeWorld.Run(1, spec).Violation);
+
+        Assert.InRange(bytesAhead.Max(), 1, 32 * 1024);
+
+        // The first proposals are whole, because no lane is in use yet.
+        async Task WatchVotesAsync(NodeWorld world)
+        {
+            await SimulatedProcess.Current.Delay(TimeSpan.FromSeconds(5));
+            world.PeerTraffic.Rules.Add(message =>
+            {
+                if (message.Manifest == Manifests.Vote)
+                    bytesAhead.Add(message.Stream.UnsentBytes);
+                return false;
+            });
+        }
     }
 
     [Fact]

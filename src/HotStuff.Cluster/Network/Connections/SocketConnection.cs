@@ -47,6 +47,9 @@ internal sealed class SocketConnection : ConnectionHandle, IReadCounter
     /// <summary>The socket of a connection that this replica opened.</summary>
     public Socket? Socket { get; init; }
 
+    /// <summary>Reads the <see cref="KernelSendBuffer"/>. Without a <see cref="Socket"/>, the transport supplies it.</summary>
+    public Func<int>? UnsentInKernel { get => _sender.UnsentInKernel; set => _sender.UnsentInKernel = value; }
+
     /// <summary>The signature in the peer's certificate, if it is valid.</summary>
     public IdentityProof? Proof { get; }
 
@@ -79,7 +82,7 @@ internal sealed class SocketConnection : ConnectionHandle, IReadCounter
     public void WriteLater(AkkaFrameWriter envelope, OutboundFrame frame, Urgency urgency, ObserverNodes? among = null)
     {
         if (Socket is not null)
-            _sender.UnsentInKernel ??= new KernelSendBuffer(Socket).Unsent;
+            UnsentInKernel ??= new KernelSendBuffer(Socket).Unsent;
         _sender.SendLater(envelope, frame, urgency, among);
     }
 

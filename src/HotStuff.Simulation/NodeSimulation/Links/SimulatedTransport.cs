@@ -40,8 +40,11 @@ internal sealed class SimulatedTransport : Akka.Remote.Transport.Transport
         try
         {
             using var timeout = new CancellationTokenSource(_connectionTimeout, _process.Time);
-            var stream = await _process.ConnectAsync(remoteAddress.Host, remoteAddress.Port!.Value, timeout.Token);
-            return _connections.AddOutbound(new SecuredConnection(stream), _local, remoteAddress, socket: null);
+            var stream = (SimulatedStream)await _process.ConnectAsync(remoteAddress.Host, remoteAddress.Port!.Value, timeout.Token);
+            var connection = _connections.AddOutbound(new SecuredConnection(stream), _local, remoteAddress, socket: null);
+            // As on Linux. Without this, every vote on a full link would wait behind a full socket.
+            connection.UnsentInKernel = () => (int)stream.UnsentBytes;
+            return connection;
         }
         catch (Exception exception) when (exception is SocketException or OperationCanceledException)
         {

@@ -13,7 +13,7 @@ internal sealed class NodeWorld
     // A run takes some tens of thousands of events. Far more mean that work multiplies without time passing.
     private const long MaxEvents = 20_000_000;
 
-    // What a real node lets the kernel hold for a peer. Its other sockets take megabytes.
+    // The socket's limit on unsent bytes for a peer, which lanes stay far below. A node's other sockets take megabytes.
     private const int PeerUnsentBytes = 64 * 1024;
 
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
