@@ -32,7 +32,7 @@ internal static class KnownBounds
             (settings.Consensus.MailboxClientMessages, ["Queue._clients"]),
             (settings.Sync.MaxBlocks, ["Descent._newestFirst"]),
             // A lagging replica notes each certified block that it stores ahead. The limit is in bytes, and starts again with a commit.
-            (epochs.Max(epoch => epoch.Limits.SnapshotBytes) / 64, ["MissingBlocks._storedHeights"]),
+            (epochs.Max(epoch => epoch.Limits.SnapshotBytes) / 64, ["MissingBlocks._storedHeights", "FetchBlocks.Stored"]),
             // For each of its last proposals, a leader notes which batches it has sent to which peer.
             (epochs.Max(epoch => (long)epoch.Committee.Size * epoch.Limits.MaxBlockCommands), ["ProposalCompactor._proposed"]),
             // Lanes have the mempool's limit in bytes, and hold batches.
