@@ -340,7 +340,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
         {
             Self = opened.Self,
             Chain = genesis.ChainId,
-            Settings = settings.Sync.FitTo(settings.SpreadAbove, current.Committee.Size),
+            Settings = settings.Sync,
             Membership = _epochs.Known,
             Store = _store,
             Backend = backend,

@@ -1,5 +1,4 @@
 using Akka.Configuration;
-using HotStuff.Consensus;
 using HotStuff.Signer;
 
 namespace HotStuff.Cluster;
@@ -126,20 +125,7 @@ internal sealed record BoundsSettings(int MempoolCommands, long MempoolBytes, in
 /// <param name="RequestTimeout">The wait before asking another replica.</param>
 /// <param name="MaxBlocks">Limit of blocks in one fetch.</param>
 /// <param name="ParallelRequests">Limit of concurrent range or snapshot requests.</param>
-internal sealed record SyncSettings(int MaxResponseBytes, TimeSpan RequestTimeout, int MaxBlocks, int ParallelRequests = 4)
-{
-    private const int MinResponseBytes = 32 * 1024;
-
-    /// <summary>Shrinks responses so that they cross a saturated link in half the request timeout.</summary>
-    /// <param name="spreadAbove">The bytes that the link sends in <see cref="LaneContext.ThresholdTime"/>; 0 if unknown.</param>
-    /// <param name="replicas">The size of the committee.</param>
-    internal SyncSettings FitTo(long spreadAbove, int replicas)
-    {
-        var carried = spreadAbove * (RequestTimeout / 2 / LaneContext.ThresholdTime) / Math.Max(1, replicas - 1);
-        var bytes = spreadAbove == 0 ? MaxResponseBytes : Math.Min(MaxResponseBytes, Math.Max(MinResponseBytes, carried));
-        return this with { MaxResponseBytes = (int)bytes };
-    }
-}
+internal sealed record SyncSettings(int MaxResponseBytes, TimeSpan RequestTimeout, int MaxBlocks, int ParallelRequests = 4);
 
 /// <summary>Where the state's entries are stored.</summary>
 /// <param name="IsOnDisk">Whether the entries are on disk instead of in memory.</param>

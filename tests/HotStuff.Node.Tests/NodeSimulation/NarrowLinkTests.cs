@@ -28,6 +28,37 @@ public sealed class NarrowLinkTests
     }
 
     [Fact]
+    public void A_replica_that_was_down_catches_up_while_the_overload_lasts()
+    {
+        var minLag = long.MaxValue;
+        var spec = new NodeSpec { Faults = [NarrowPlan.Fault], Script = CrashAsync }.With(plan => plan with
+        {
+            // Small commands make short views, whose proposals cannot wait long for their batches.
+            Narrow = new NarrowPlan { Megabits = 5, CommandBytes = 8_000, Callers = 32 },
+            Limits = ChainOptions.Default.Limits,
+            Latency = TimeSpan.FromMilliseconds(1),
+            Healed = TimeSpan.FromSeconds(100),
+        });
+
+        Assert.Null(NodeWorld.Run(1, spec).Violation);
+
+        Assert.InRange(minLag, 0, 3);
+
+        async Task CrashAsync(NodeWorld world)
+        {
+            var (node, process) = (world.Nodes[3], SimulatedProcess.Current);
+            await process.Delay(TimeSpan.FromSeconds(1));
+            node.Crash(TimeSpan.FromSeconds(12), losesPower: false);
+            await process.Delay(TimeSpan.FromSeconds(15));
+            for (; !world.IsHealed; await process.Delay(TimeSpan.FromSeconds(1)))
+            {
+                if (await node.StatusAsync(process) is { } status)
+                    minLag = Math.Min(minLag, world.Chain.Height.Number - status.Executed.Number);
+            }
+        }
+    }
+
+    [Fact]
     public void A_vote_on_a_full_link_waits_behind_a_few_fragments_and_not_behind_a_full_socket()
     {
         List<long> bytesAhead = [];

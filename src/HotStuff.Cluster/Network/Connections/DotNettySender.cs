@@ -46,6 +46,9 @@ internal sealed class DotNettySender
         }
     }
 
+    /// <inheritdoc cref="PeerSendQueue.MaxResponseBytes"/>
+    public int MaxResponseBytes => _deferred.MaxResponseBytes;
+
     /// <inheritdoc cref="PeerSendQueue.SendLater"/>
     public void SendLater(IActorRef recipient, AkkaFrameWriter envelope, OutboundFrame frame, Urgency urgency, ObserverNodes? among)
     {

@@ -17,6 +17,9 @@ internal sealed class OutboundConnection(AssociationHandle below, PeerGate gate,
 
     public SendBacklog Backlog => (Below as SocketConnection)?.Backlog ?? _dotNetty?.Backlog ?? default;
 
+    /// <inheritdoc cref="PeerSendQueue.MaxResponseBytes"/>
+    public int? MaxResponseBytes => (Below as SocketConnection)?.MaxResponseBytes ?? _dotNetty?.MaxResponseBytes;
+
     private bool IsStranger => Below is SocketConnection { IsStranger: true };
 
     public override bool Write(ByteString payload)

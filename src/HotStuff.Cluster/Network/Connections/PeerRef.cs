@@ -31,6 +31,9 @@ internal sealed class PeerRef(IInternalActorRef remote, OutboundConnections link
 
     public SendBacklog Backlog => links.Find(_peer)?.Backlog ?? default;
 
+    /// <inheritdoc cref="PeerSendQueue.MaxResponseBytes"/>
+    public int? MaxResponseBytes => links.Find(_peer)?.MaxResponseBytes;
+
     public override ActorPath Path => remote.Path;
 
     public override IActorRefProvider Provider => remote.Provider;

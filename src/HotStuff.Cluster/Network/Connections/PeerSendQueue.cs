@@ -33,6 +33,8 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
     private const int MinFragment = 2_700;
     private const int MaxFragment = 256 * 1024;
 
+    private const int FragmentsPerResponse = 16;
+
     // Fragments grow or shrink until writing one takes between these times.
     private static readonly TimeSpan Quick = TimeSpan.FromMilliseconds(4);
     private static readonly TimeSpan Slow = TimeSpan.FromMilliseconds(16);
@@ -66,6 +68,12 @@ internal sealed class PeerSendQueue(int maxBytes, int pieceBytes, TransportCount
                 return _deferred.BacklogWith(QueuedBytes, _bufferedSince, hasUrgent: QueuedBytes > 0 && QueuedBytes != _refilled);
         }
     }
+
+    /// <summary>
+    /// The bytes that this connection sends in about a view timeout. The fragments of two frames cannot alternate, so behind a longer
+    /// response a lagging peer would get the batches of new proposals too late, and would have to fetch those blocks as well.
+    /// </summary>
+    public int MaxResponseBytes => FragmentsPerResponse * Volatile.Read(ref _fragmentBytes);
 
     /// <summary>
     /// Queues a frame behind all more urgent frames, including ones queued later. The connection's byte limit applies to each urgency

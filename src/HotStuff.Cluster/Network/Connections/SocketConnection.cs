@@ -69,6 +69,9 @@ internal sealed class SocketConnection : ConnectionHandle, IReadCounter
 
     public SendBacklog Backlog => _sender.Backlog;
 
+    /// <inheritdoc cref="PeerSendQueue.MaxResponseBytes"/>
+    public int MaxResponseBytes => _sender.MaxResponseBytes;
+
     /// <summary>DotNetty's framing.</summary>
     public static LengthPrefix PrefixUpTo(int maxFrameBytes) => new(HeaderSize, 1, maxFrameBytes, IsLittleEndian: true);
 

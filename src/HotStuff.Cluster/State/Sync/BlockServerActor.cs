@@ -65,6 +65,7 @@ internal sealed class BlockServerActor : UntypedActor, IWithTimers
             ?? throw new ArgumentException($"not a sync request: {serve.Request}", nameof(serve));
         var peer = serve.Request.From;
         var known = _setup.Membership.Now;
+        var maxBytes = Math.Min(_setup.Settings.MaxResponseBytes, (serve.Link.Target as PeerRef)?.MaxResponseBytes ?? int.MaxValue);
         // A removed peer also keeps nothing from being pruned.
         var server = known.LastHeightOf(peer) is { } last
             ? new SyncServer(new StoreUpTo(_store, last), known.LimitsIn, MaxBytesIn, served: null)
@@ -73,7 +74,7 @@ internal sealed class BlockServerActor : UntypedActor, IWithTimers
         serve.Link.Target.Tell(response, ActorRefs.NoSender);
 
         // The size limit of a response. The requester drops frames above the block limit of its epoch.
-        int MaxBytesIn(Epoch epoch) => Math.Min(_setup.Settings.MaxResponseBytes, WireLimits.MaxBlocksBytes(known.LimitsIn(epoch)));
+        int MaxBytesIn(Epoch epoch) => Math.Min(maxBytes, WireLimits.MaxBlocksBytes(known.LimitsIn(epoch)));
     }
 
     private sealed class NewInterval
