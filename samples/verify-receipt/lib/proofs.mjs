@@ -63,6 +63,9 @@ function checkSignedValue(chain, epoch, proof) {
   return { key, value };
 }
 
+// In valid JSON, each colon outside a string follows a key.
+const countKeys = json => json.replace(/\\./g, '').replace(/"[^"]*"|[^":]+/g, '').length;
+
 // Windows tools may write UTF-16. The decoder removes a byte order mark.
 function objectOf(given, name) {
   const isBytes = given instanceof Uint8Array || given instanceof ArrayBuffer;
@@ -70,14 +73,19 @@ function objectOf(given, name) {
   const isText = isBytes || typeof given === 'string';
   check(!isText || content.length <= maxBytes, `${name} has more than 64 MiB`);
   let value = given;
+  let text;
   try {
     const encoding = isBytes && { 0xff: 'utf-16le', 0xfe: 'utf-16be' }[content[0]] || 'utf-8';
-    if (isText)
-      value = JSON.parse(isBytes ? new TextDecoder(encoding, { fatal: true }).decode(content) : content.replace(/^\ufeff/, ''));
+    if (isText) {
+      text = isBytes ? new TextDecoder(encoding, { fatal: true }).decode(content) : content.replace(/^\ufeff/, '');
+      value = JSON.parse(text);
+    }
   } catch (cause) {
     throw new Error(`${name} is not JSON: pass its content, not its path`, { cause });
   }
   check(value !== null && typeof value === 'object', `${name} is not a JSON object`);
+  // JSON.parse keeps the last value of a duplicate key. Another reader may keep the first, which nobody has signed.
+  check(!isText || countKeys(text) === countKeys(JSON.stringify(value)), `${name} has a duplicate key`);
   check(typeof value.then !== 'function' && typeof value.json !== 'function', `${name} has not been read: await its content first`);
   return value;
 }

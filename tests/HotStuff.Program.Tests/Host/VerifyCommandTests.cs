@@ -106,6 +106,28 @@ public sealed class VerifyCommandTests
     }
 
     [NodeFact]
+    public async Task Both_verifiers_reject_a_receipt_with_a_duplicate_key()
+    {
+        using var directory = new TemporaryDirectory();
+        var (genesis, keys) = KeyGenerator.Create("audit", 1);
+        var (receipt, genesisFile) = (directory.File("receipt.json"), directory.File("genesis.json"));
+        using var signer = keys[0].CreateSigner();
+        ReceiptOf(genesis, signer, Command(1, "Pay", "{}"), [0, .. "7"u8]).Save(receipt);
+        genesis.Save(genesisFile);
+        var signed = await File.ReadAllTextAsync(receipt);
+
+        await File.WriteAllTextAsync(receipt, $$"""{"answer":["\u003a\":\\",{"receipt":1}],"receipt":{{signed}}}""");
+        (await NodeAsync()).Succeeded();
+
+        // A parser that keeps the first of two values would read the result 8.
+        await File.WriteAllTextAsync(receipt, $$"""{"r\u0065sult":"0038",{{signed[1..]}}""");
+        Assert.NotEqual(0, (await Tool.RunAsync("verify", receipt, "--genesis", genesisFile)).ExitCode);
+        Assert.Contains("the receipt has a duplicate key", (await NodeAsync()).FailedWith(1), StringComparison.Ordinal);
+
+        Task<ProcessResult> NodeAsync() => NodeProgram.RunAsync("samples/verify-receipt/verify.mjs", [receipt, genesisFile]);
+    }
+
+    [NodeFact]
     public async Task The_sample_verifier_reads_a_receipt_as_the_chain_names_its_state_machine()
     {
         using var directory = new TemporaryDirectory();
