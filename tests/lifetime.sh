@@ -10,7 +10,7 @@
 # Needs Linux, root, the git history, a Release build, curl, jq, faketime and Node.js 26; for --steady also gnuplot. It creates no accounts:
 # the owners' users are only numbers.
 #
-#     WORK=DIR       keeps all files in this new folder, whose parents every user must be able to enter
+#     WORK=DIR       keeps all files in this new folder outside /home and /tmp, whose parents every user must be able to enter
 #     RELEASED=DIR   caches the build of the release that founds the chain
 #     PROGRAMS=DIR   caches this build's packages and programs; empty it after a change
 #     TEST_PACKAGES=DIR  has this build's packages, with a new version 0.0.N, so that they are not packed again

@@ -4,7 +4,8 @@ declare -A pids=()
 
 open_work_folder() {
   if [ -n "${WORK:-}" ]; then mkdir "$WORK"; fi
-  work=$(realpath "${WORK:-$(mktemp -d)}")
+  # "hotstuff provision" rejects archives and backups in /tmp.
+  work=$(realpath "${WORK:-$(mktemp -d /var/lib/hotstuff-lifetime.XXXXXX)}")
   chmod 755 "$work"
   mkdir -m 755 "$work"/{logs,opt,books,companies}
   trap 'close_work_folder 2> /dev/null' EXIT

@@ -6,6 +6,8 @@ namespace HotStuff.Host.Tests;
 /// <summary>Runs the generated <c>install</c> in a temporary folder, with shell functions in place of the system's commands.</summary>
 public sealed class InstallScriptTests : IDisposable
 {
+    private const string Volume = "/srv/volume";
+
     private readonly TemporaryDirectory _directory = new();
     private string _isActive = "true";
     private string _isInFstab = "true";
@@ -50,7 +52,7 @@ public sealed class InstallScriptTests : IDisposable
     [PlatformFact(Needs.Unix)]
     public async Task Nothing_is_installed_while_the_volume_of_the_archive_is_not_mounted()
     {
-        (await InProcess.RunAsync("provision", "--hosts", "a", "--archive", _directory.Path, "--out", _directory.File("out"))).Succeeded();
+        (await InProcess.RunAsync("provision", "--hosts", "a", "--archive", Volume, "--out", _directory.File("out"))).Succeeded();
 
         Assert.Equal($"install: {_directory.Path} is missing or not mounted\n", await InstallAsync(restore: "true"));
     }
@@ -94,7 +96,7 @@ public sealed class InstallScriptTests : IDisposable
 
         async Task ProvisionAsync(params string[] own) => (await InProcess.RunAsync(
         [
-            "provision", "--genesis", _directory.File("genesis.json"), .. own, "--program", "/bin/sh", "--backups", _directory.Path,
+            "provision", "--genesis", _directory.File("genesis.json"), .. own, "--program", "/bin/sh", "--backups", Volume,
             "--out", _directory.File("out"),
         ])).Succeeded();
     }
@@ -103,6 +105,7 @@ public sealed class InstallScriptTests : IDisposable
     {
         var script = (await File.ReadAllTextAsync($"{Home}/install"))
             .Replace(SystemdFiles.Home, _target ?? Home, StringComparison.Ordinal)
+            .Replace(Volume, _directory.Path, StringComparison.Ordinal)
             .Replace("/usr/local/bin/hotstuff", "/bin/sh", StringComparison.Ordinal)
             .Replace("/etc/systemd/system", _directory.Path, StringComparison.Ordinal);
         var system = $$"""

@@ -228,7 +228,10 @@ public sealed class ProvisionTests : IDisposable
     [PlatformFact(Needs.Linux)]
     public async Task The_backup_job_keeps_its_new_copy_beside_ones_from_the_future_and_deletes_none_if_it_fails()
     {
-        await ProvisionAsync("--backups", _directory.Path, "--keep-backups", "2");
+        await ProvisionAsync("--backups", "/tmp-volume", "--keep-backups", "2");
+        var job = Path.Combine(Out, "d.example", "node", "backup");
+        var script = await File.ReadAllTextAsync(job);
+        await File.WriteAllTextAsync(job, script.Replace("/tmp-volume", _directory.Path, StringComparison.Ordinal));
         var folder = Directory.CreateDirectory(Path.Combine(_directory.Path, "r3")).FullName;
         foreach (var name in (string[])["0.backup", "3000.backup.gz", "4000.backup.gz", "5000.backup.gz.hotstuff.partial"])
             await File.WriteAllTextAsync(Path.Combine(folder, $"daily-{name}"), "");
@@ -241,8 +244,7 @@ public sealed class ProvisionTests : IDisposable
 
         async Task<int> RunJobAsync(string tool)
         {
-            using var shell = TestProcess.Start(
-                new ProcessStartInfo("sh", ["-c", $"hotstuff() {{ {tool}; }}; . \"$0\"", Path.Combine(Out, "d.example", "node", "backup")]));
+            using var shell = TestProcess.Start(new ProcessStartInfo("sh", ["-c", $"hotstuff() {{ {tool}; }}; . \"$0\"", job]));
             await shell.WaitForExitAsync();
             return shell.ExitCode;
         }
@@ -360,6 +362,10 @@ public sealed class ProvisionTests : IDisposable
     [InlineData("--backups is '/a b'", "--hosts", "a", "--backups", "/a b")]
     [InlineData("--keep-backups needs --backups", "--hosts", "a", "--keep-backups", "2")]
     [InlineData("are both '/srv'", "--hosts", "a", "--archive", "/srv", "--backups", "/srv/")]
+    [InlineData("cannot write to /home/ann/archive", "--hosts", "a", "--archive", "/home/ann/archive")]
+    [InlineData("cannot write to /root/backups", "--hosts", "a", "--backups", "/root/backups")]
+    [InlineData("cannot write to /tmp", "--hosts", "a", "--backups", "/tmp/")]
+    [InlineData("cannot write to /var//tmp/b", "--hosts", "a", "--archive", "/srv/archive", "--backups", "/var//tmp/b")]
     [InlineData("another volume at /data", "--hosts", "a", "--archive", "/data", "--kubernetes")]
     [InlineData("--open", "--hosts", "a", "--open", "--authorities", "d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a")]
     public async Task An_invalid_cluster_is_rejected_and_leaves_no_files(string problem, params string[] arguments)

@@ -62,6 +62,13 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
 
     public void Write(string folder)
     {
+        if (Volumes.FirstOrDefault(IsHiddenBySandbox) is { } hidden)
+        {
+            throw ProblemException.Usage(
+                $"the services cannot write to {hidden}, because systemd hides /home, /root, /run/user, /tmp and /var/tmp from them; "
+                + "choose another directory, for example in /srv");
+        }
+
         foreach (var role in machine.Roles)
         {
             var archive = role == ReplicaMachine.Node ? machine.ArchiveVolume : null;
@@ -247,6 +254,10 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         fi
         rm -f restoring
         """;
+
+    /// <summary>Whether ProtectHome or PrivateTmp covers a path.</summary>
+    private static bool IsHiddenBySandbox(string path) => path.Split('/', StringSplitOptions.RemoveEmptyEntries)
+        is ["home" or "root" or "tmp", ..] or ["run", "user", ..] or ["var", "tmp", ..];
 
     private static string RequireMounted(string volume) =>
         $"""
