@@ -107,6 +107,8 @@ internal sealed class ServiceProgram
         start.Environment[ProgramChannel.Variable] = "1";
         // Profiling doubles the time until the code is optimized, which a run of minutes does not regain.
         start.Environment.TryAdd("DOTNET_TieredPGO", "0");
+        // .NET optimizes nothing until it has met no new method for 100 ms, or on one core for a second. There that doubles a replay.
+        start.Environment.TryAdd("DOTNET_TC_CallCountingDelayMs", "1");
         using var watch = new ProgramWatch(start);
         using var process = Start(start);
         await using var stop = cancellation.Register(() => process.Kill(entireProcessTree: true));
