@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
@@ -37,10 +36,9 @@ internal static class Fingerprint
 
     private static byte[] Canonical(JsonElement value, JsonTypeInfo? type)
     {
-        var bytes = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(bytes, new JsonWriterOptions { Encoder = Utf8TextEncoder.Instance }))
-            Write(value, type, writer);
-        return bytes.WrittenSpan.ToArray();
+        using var json = JsonBuffer.Rent();
+        Write(value, type, json.Writer);
+        return json.Written.ToArray();
     }
 
     private static void Write(JsonElement value, JsonTypeInfo? type, Utf8JsonWriter writer)
@@ -49,10 +47,12 @@ internal static class Fingerprint
         {
             case JsonValueKind.Object:
                 writer.WriteStartObject();
-                foreach (var member in value.EnumerateObject().OrderBy(member => member.Name, StringComparer.Ordinal))
+                var members = value.EnumerateObject().Select(member => (member.Name, member.Value));
+                foreach (var (name, part) in members.OrderBy(member => member.Name, StringComparer.Ordinal))
                 {
-                    writer.WritePropertyName(member.Name);
-                    Write(member.Value, TypeOfPart(type, member.Name), writer);
+                    writer.WritePropertyName(name);
+                    // Finding a type is slow, and only a value that can hold a set needs one.
+                    Write(part, part.ValueKind is JsonValueKind.Object or JsonValueKind.Array ? TypeOfPart(type, name) : null, writer);
                 }
 
                 writer.WriteEndObject();
