@@ -97,10 +97,13 @@ internal static class Completeness
         ? new Element(RecordTypes.ContractOf(element, type.Options), Annotation.OfElements(type.Type, element))
         : null;
 
-    // Members of later versions have a converter that rejects them.
+    // Members of later versions have a converter that rejects them. Ignored ones have no accessors, and their type may have no JSON.
+    private static bool IsRead(JsonPropertyInfo member) =>
+        member is { CustomConverter: null, IsExtensionData: false } and not { Get: null, Set: null };
+
     private static Member[] MembersOf(JsonTypeInfo type) =>
     [
-        .. type.Properties.Where(member => member is { CustomConverter: null, IsExtensionData: false }).Select(member => new Member(
+        .. type.Properties.Where(IsRead).Select(member => new Member(
             member.Name,
             RecordTypes.ContractOf(member.PropertyType, type.Options),
             Annotation.Of((MemberInfo)member.AttributeProvider!, type.Type),

@@ -51,8 +51,7 @@ internal static class Fingerprint
                 foreach (var (name, part) in members.OrderBy(member => member.Name, StringComparer.Ordinal))
                 {
                     writer.WritePropertyName(name);
-                    // Finding a type is slow, and only a value that can hold a set needs one.
-                    Write(part, part.ValueKind is JsonValueKind.Object or JsonValueKind.Array ? TypeOfPart(type, name) : null, writer);
+                    Write(part, TypeOfPart(type, name), writer);
                 }
 
                 writer.WriteEndObject();
@@ -91,14 +90,17 @@ internal static class Fingerprint
     }
 
     /// <summary>The type of a member or an element; null if it is unknown.</summary>
+    /// <remarks>Stored fingerprints depend on its exception for a type without JSON, so even a number's type is looked up.</remarks>
     private static JsonTypeInfo? TypeOfPart(JsonTypeInfo? type, string? name)
     {
-        if (type is null)
-            return null;
-        var subtypes = (type.PolymorphismOptions?.DerivedTypes ?? []).Select(one => type.Options.GetTypeInfo(one.DerivedType));
-        var part = type.ElementType
-            ?? subtypes.Prepend(type).SelectMany(one => one.Properties)
-                .FirstOrDefault(member => member.Name == name && member.CustomConverter is null)?.PropertyType;
-        return part is null ? null : RecordTypes.ContractOf(part, type.Options);
+        var part = type is null ? null : type.ElementType ?? TypeOfMember(type, name) ?? TypeInSubtypes(type, name);
+        return part is null ? null : RecordTypes.ContractOf(part, type!.Options);
     }
+
+    private static Type? TypeInSubtypes(JsonTypeInfo type, string? name) => type.PolymorphismOptions?.DerivedTypes
+        .Select(one => TypeOfMember(type.Options.GetTypeInfo(one.DerivedType), name))
+        .FirstOrDefault(part => part is not null);
+
+    private static Type? TypeOfMember(JsonTypeInfo type, string? name) =>
+        type.Properties.FirstOrDefault(member => member.Name == name && member.CustomConverter is null)?.PropertyType;
 }

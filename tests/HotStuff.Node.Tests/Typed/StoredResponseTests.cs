@@ -1,3 +1,5 @@
+using System.Text;
+using System.Text.Json.Serialization;
 using static HotStuff.Typed.Tests.Machines;
 
 namespace HotStuff.Typed.Tests;
@@ -111,6 +113,22 @@ public sealed class StoredResponseTests
         Assert.Equal(RefusalKind.RequestReused, await office.SendAsync(different, "k").RefusalAsync());
     }
 
+    // The result of 0.6.0, which a replica must still give beside one of that release.
+    [Fact]
+    public void A_retry_that_names_a_member_of_a_type_without_JSON_must_have_the_same_bytes()
+    {
+        IStateMachine machine = new Printer();
+
+        Assert.Equal(AnswerKind.Answer, Print("""{"pages":3,"encoding":1}"""));
+        Assert.Equal(AnswerKind.RequestReused, Print("""{"encoding":1,"pages":3}"""));
+
+        AnswerKind Print(string json) => (AnswerKind)machine.Run(Command(1, nameof(Print), json, isNamed: true), format: 4)[0];
+    }
+
+    [Fact]
+    public async Task A_command_with_an_ignored_member_of_a_type_without_JSON_runs() =>
+        Assert.Equal(3, await new TypedClient(new InMemoryClient(new Printer())).SendAsync(new Print(3), "k"));
+
     [Fact]
     public async Task An_empty_identifier_is_treated_as_absent()
     {
@@ -186,4 +204,22 @@ public sealed class StoredResponseTests
 
     private AnswerKind Send(string name, string json, ClientGrant? grant = null, int session = 1) =>
         (AnswerKind)_office.Run(Command(++_requests, name, json, isNamed: true), grant: grant, format: 2, session: session)[0];
+
+    private sealed record Print : ICommand<int>
+    {
+        [JsonConstructor]
+        public Print(int pages, Encoding? encoding = null) => Pages = encoding is null ? pages : 0;
+
+        public int Pages { get; init; }
+
+        [JsonIgnore]
+        public Encoding? Encoding => Pages < 0 ? Encoding.UTF8 : null;
+    }
+
+    private sealed class Printer : TypedStateMachine
+    {
+        private readonly Table<int, int> _jobs = new("jobs");
+
+        public int Apply(Print print) => _jobs[_jobs.Count] = print.Pages;
+    }
 }
