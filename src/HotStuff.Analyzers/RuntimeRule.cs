@@ -9,20 +9,46 @@ internal static class RuntimeRule
     /// <summary>The name to show in the diagnostic, or null.</summary>
     public static string? Check(IOperation operation) => operation switch
     {
-        IConversionOperation cast when Differs(cast.Operand.Type, cast.Type) || (!cast.IsChecked && Wraps(cast.Operand.Type, cast.Type)) =>
-            $"The conversion from {NameOf(cast.Operand.Type)} to {NameOf(cast.Type)}",
+        IConversionOperation cast => CheckCast(cast.Operand.Type, cast.Type, cast.IsChecked),
+        IForEachLoopOperation { LoopControlVariable: IVariableDeclaratorOperation item, Collection: var items } =>
+            CheckCast(ElementOf((items as IConversionOperation)?.Operand.Type ?? items.Type), item.Symbol.Type, isChecked: false),
+        IInvocationOperation { TargetMethod.Name: "Round" } call when call.Arguments.Any(IsZeroDigits) => null,
         _ when Rules.MemberOf(operation) is IMethodSymbol { Parameters.Length: > 0 } method && Differs(method) => Rules.NameOf(method),
         _ => null,
     };
+
+    private static string? CheckCast(ITypeSymbol? from, ITypeSymbol? to, bool isChecked)
+    {
+        if (from is INamedTypeSymbol { IsTupleType: true } source && to is INamedTypeSymbol { IsTupleType: true } target)
+        {
+            return source.TupleElements.Zip(target.TupleElements, (one, other) => CheckCast(one.Type, other.Type, isChecked))
+                .FirstOrDefault(name => name is not null);
+        }
+
+        return Differs(from, to) || (!isChecked && Wraps(from, to)) ? $"The conversion from {NameOf(from)} to {NameOf(to)}" : null;
+    }
+
+    private static ITypeSymbol? ElementOf(ITypeSymbol? items) => items is INamedTypeSymbol named
+        ? named.AllInterfaces.Prepend(named).FirstOrDefault(type => type is { Name: "IEnumerable" or "Span" or "ReadOnlySpan", Arity: 1 })
+            ?.TypeArguments[0]
+        : (items as IArrayTypeSymbol)?.ElementType;
+
+    private static bool IsZeroDigits(IArgumentOperation argument) =>
+        argument is { Parameter.Name: "digits", Value.ConstantValue: { HasValue: true, Value: 0 } };
 
     private static bool Differs(IMethodSymbol method)
     {
         if (method.ContainingType is not { } type || !Rules.NamespaceOf(type).StartsWith("System", StringComparison.Ordinal))
             return false;
-        var from = method.Parameters[0].Type;
-        return method.Name == "Round"
-            ? IsBinary(from) && method.Parameters.Any(parameter => parameter.Name == "digits")
-            : Differs(from, method.MethodKind == MethodKind.Constructor ? type : method.ReturnType);
+        var (from, to) = (method.Parameters[0].Type, method.MethodKind == MethodKind.Constructor ? type : method.ReturnType);
+        return method.Name switch
+        {
+            "Round" => IsBinary(from) && method.Parameters.Any(parameter => parameter.Name == "digits"),
+            "ConvertToInteger" => Wraps(from, to),
+            // A boxed number may have any type.
+            "ToDecimal" or "ToDouble" or "ToSingle" or "ChangeType" when type.Name == "IConvertible" || from.Name == "Object" => true,
+            _ => Differs(from, to),
+        };
     }
 
     // .NET 11 gives the nearest value.
