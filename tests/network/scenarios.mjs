@@ -43,7 +43,9 @@ async function burst({ mbit, kB, target }) {
 }
 
 // Four uplinks can carry 4/3 of one link's speed in commands, because each command must reach three other sites.
-async function overload({ mbit, seconds, bytes, factor, maxInFlight, target }) {
+// A burst on the unlimited network comes first, so that the members expect too much of their links.
+async function overload({ mbit, seconds, bytes, factor, maxInFlight, earlierMB, target }) {
+  await new Load(large).burst(Math.ceil(earlierMB * 1e6 / large)).finish(30);
   limitAll(mbit);
   const traffic = await countTraffic();
   const load = new Load(bytes).openLoop({ perSecond: factor * bytesPerSecond(mbit) * 4 / 3 / bytes, maxInFlight });
@@ -194,7 +196,7 @@ async function catchUp({ mbit, kB, target }) {
 
 export const scenarios = new Map([
   ['burst', [burst, { mbit: 10, kB: 1000, target: 10 }]],
-  ['overload', [overload, { mbit: 10, seconds: 60, bytes: large, factor: 2, maxInFlight: 256, target: 5 }]],
+  ['overload', [overload, { mbit: 10, seconds: 60, bytes: large, factor: 2, maxInFlight: 256, earlierMB: 40, target: 5 }]],
   ['traffic', [traffic, { mbit: 10, seconds: 20, callers: 4, target: 8 }]],
   ['one-narrow', [oneNarrow, { up: 10, down: 10, mbit: 100, seconds: 20, bytes: large, callers: 8, target: 0.8 }]],
   ['dropped', [dropped, { firewalls: 1, idle: 0, target: 20 }]],

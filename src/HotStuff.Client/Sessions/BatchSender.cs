@@ -75,14 +75,20 @@ internal sealed class BatchSender(ClientOptions options, LinkPool links, TickTim
             return;
         ticks.TickSoon();
         var now = _time.GetTimestamp();
-        var drain = _congestion.TimeToDrain(Unanswered.Sum(batch => batch.BytesInFlight));
-        var (slow, isBusy) = (links.SlowGateways(now), links.Current.AreTransferring());
+        var inFlight = Unanswered.Sum(batch => batch.BytesInFlight);
+        var (drain, slow, isBusy) = (_congestion.TimeToDrain(inFlight), links.SlowGateways(now), links.Current.AreTransferring());
         foreach (var batch in Unanswered)
         {
             if (batch.NeedsGatewayAt <= now)
+            {
                 SendToGateway(batch);
-            else if (batch.NeedsGatewayAt is null && IsOverdue(batch, now, drain, isBusy))
-                Retry(batch);
+            }
+            else if (batch.NeedsGatewayAt is null && _time.GetElapsedTime(batch.SentAt, now) >= _timer.TimeoutAfter(batch.Timeouts))
+            {
+                _congestion.RecordDelay(inFlight);
+                if (!MayBeQueued(batch, now, drain, isBusy))
+                    Retry(batch);
+            }
 
             // A faulty gateway must not fill the window by sitting on batches. It gets no new ones while it is slow.
             Charge(batch, batch is { Timeouts: 0, Gateway: { } gateway } && slow.Contains(gateway) ? 0 : batch.BytesInFlight);
@@ -200,12 +206,12 @@ internal sealed class BatchSender(ClientOptions options, LinkPool links, TickTim
         batch.SentAt = now;
     }
 
-    private bool IsOverdue(OutstandingBatch batch, long now, TimeSpan drain, bool isBusy)
+    private bool MayBeQueued(OutstandingBatch batch, long now, TimeSpan drain, bool isBusy)
     {
-        var (waited, timeout) = (_time.GetElapsedTime(batch.SentAt, now), _timer.TimeoutAfter(batch.Timeouts));
+        var waited = _time.GetElapsedTime(batch.SentAt, now);
         // On busy links the results may be in transit, and a retry would repeat them. A much later batch's results rule that out.
-        return waited >= timeout && waited >= drain
-            && (!isBusy || waited >= options.OverallTimeout / 2 || _time.GetElapsedTime(batch.SentAt, _newestAnswered) >= timeout / 2);
+        var isOvertaken = _time.GetElapsedTime(batch.SentAt, _newestAnswered) >= _timer.TimeoutAfter(batch.Timeouts) / 2;
+        return waited < drain || (isBusy && !isOvertaken && waited < options.OverallTimeout / 2);
     }
 
     private void Retry(OutstandingBatch batch)

@@ -39,6 +39,12 @@ internal sealed class CongestionWindow(ClientOptions options)
             Bytes = Math.Max(MinBytes, Bytes + (long)(gain * batchBytes));
     }
 
+    /// <summary>
+    /// Records that an answer is late. The window gives up its unused part, which may stem from a time when the links were faster. Filling
+    /// it would crowd out the replicas' messages, and so delay the very answers that shrink it.
+    /// </summary>
+    public void RecordDelay(long inFlight) => Bytes = Math.Clamp(inFlight, MinBytes, Bytes);
+
     /// <summary>How long that many bytes may stay in queues without any fault. It leaves time for a retry before callers give up.</summary>
     public TimeSpan TimeToDrain(long bytes) =>
         TimeSpan.FromSeconds(Math.Min(Headroom * TargetSeconds * bytes / Bytes, options.OverallTimeout.TotalSeconds / 2));

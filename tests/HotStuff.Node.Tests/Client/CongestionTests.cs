@@ -28,6 +28,27 @@ public sealed class CongestionTests
     }
 
     [Fact]
+    public async Task Once_an_answer_is_late_the_client_no_longer_fills_the_window_of_a_faster_time()
+    {
+        await using var cluster = await FakeCluster.StartAsync();
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, batch) => cluster.Execute(batch));
+        await using var client = await ConnectAsync(cluster);
+        var sink = new Sink();
+        _ = client.SubmitManyAsync(Commands(100), sink).AsTask();
+        await Eventually.Holds(() => sink.Outcomes.Count == 100, "the results of the fast time");
+
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
+        _ = client.SubmitManyAsync(Commands(10), new Sink()).AsTask();
+        _time.Advance(Second / 2);
+        Assert.Equal(110, client.Statistics.BatchesSent);
+
+        _time.Advance(Second);
+        _ = client.SubmitManyAsync(Commands(10), new Sink()).AsTask();
+        _time.Advance(Second / 10);
+        Assert.Equal(110, client.Statistics.BatchesSent);
+    }
+
+    [Fact]
     public async Task A_gateway_that_drops_a_whole_window_does_not_hold_up_other_commands_until_the_retry()
     {
         await using var cluster = await FakeCluster.StartAsync(configure: options => options with { MaxBatchBytes = 255 * 1024 });
