@@ -53,6 +53,7 @@ internal sealed class BatchSender(ClientOptions options, LinkPool links, TickTim
         _pending.Add(batch);
         _new.Add(batch);
         Charge(batch, batch.BytesInFlight);
+        _congestion.RecordSend(_chargedBytes);
         ticks.TickSoon();
     }
 
@@ -76,19 +77,16 @@ internal sealed class BatchSender(ClientOptions options, LinkPool links, TickTim
         ticks.TickSoon();
         var now = _time.GetTimestamp();
         var inFlight = Unanswered.Sum(batch => batch.BytesInFlight);
-        var (drain, slow, isBusy) = (_congestion.TimeToDrain(inFlight), links.SlowGateways(now), links.Current.AreTransferring());
+        if (IsHonestGatewayLate(now))
+            _congestion.DropUnused(inFlight);
+        var drain = _congestion.TimeToDrain(inFlight);
+        var (slow, isBusy) = (links.SlowGateways(now), links.Current.AreTransferring());
         foreach (var batch in Unanswered)
         {
             if (batch.NeedsGatewayAt <= now)
-            {
                 SendToGateway(batch);
-            }
-            else if (batch.NeedsGatewayAt is null && _time.GetElapsedTime(batch.SentAt, now) >= _timer.TimeoutAfter(batch.Timeouts))
-            {
-                _congestion.RecordDelay(inFlight);
-                if (!MayBeQueued(batch, now, drain, isBusy))
-                    Retry(batch);
-            }
+            else if (batch.NeedsGatewayAt is null && IsOverdue(batch, now, drain, isBusy))
+                Retry(batch);
 
             // A faulty gateway must not fill the window by sitting on batches. It gets no new ones while it is slow.
             Charge(batch, batch is { Timeouts: 0, Gateway: { } gateway } && slow.Contains(gateway) ? 0 : batch.BytesInFlight);
@@ -206,12 +204,17 @@ internal sealed class BatchSender(ClientOptions options, LinkPool links, TickTim
         batch.SentAt = now;
     }
 
-    private bool MayBeQueued(OutstandingBatch batch, long now, TimeSpan drain, bool isBusy)
+    /// <summary>Whether f+1 gateways have late batches. Fewer may be faulty, which says nothing about the links.</summary>
+    private bool IsHonestGatewayLate(long now) =>
+        Unanswered.Where(batch => batch.Timeouts > 0 || _time.GetElapsedTime(batch.SentAt, now) >= _timer.TimeoutAfter(0))
+            .Select(batch => batch.Gateway).OfType<ReplicaLink>().Distinct().Count() >= links.Current.Committee.OneHonest;
+
+    private bool IsOverdue(OutstandingBatch batch, long now, TimeSpan drain, bool isBusy)
     {
-        var waited = _time.GetElapsedTime(batch.SentAt, now);
+        var (waited, timeout) = (_time.GetElapsedTime(batch.SentAt, now), _timer.TimeoutAfter(batch.Timeouts));
         // On busy links the results may be in transit, and a retry would repeat them. A much later batch's results rule that out.
-        var isOvertaken = _time.GetElapsedTime(batch.SentAt, _newestAnswered) >= _timer.TimeoutAfter(batch.Timeouts) / 2;
-        return waited < drain || (isBusy && !isOvertaken && waited < options.OverallTimeout / 2);
+        return waited >= timeout && waited >= drain
+            && (!isBusy || waited >= options.OverallTimeout / 2 || _time.GetElapsedTime(batch.SentAt, _newestAnswered) >= timeout / 2);
     }
 
     private void Retry(OutstandingBatch batch)

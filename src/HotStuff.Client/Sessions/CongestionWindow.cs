@@ -22,12 +22,31 @@ internal sealed class CongestionWindow(ClientOptions options)
     // In multiples of ResendAfter. A client that joins an overloaded chain has never seen its latency without queues.
     private const int MaxTarget = 4;
 
+    // How long a window lasts of which the client uses only a small part.
+    private static readonly TimeSpan UnusedLasts = TimeSpan.FromSeconds(10);
+
     private readonly double _minTarget = ClientOptions.ForTimer(options.ResendAfter).TotalSeconds;
     private double? _lowestLatency;
+    private long _usedAt;
 
     public long Bytes { get; private set; } = MinBytes;
 
     private double TargetSeconds => Math.Clamp(LatenciesInTarget * (_lowestLatency ?? 0), _minTarget, MaxTarget * _minTarget);
+
+    /// <summary>Records a new batch, with which <paramref name="inFlight"/> bytes are in flight.</summary>
+    public void RecordSend(long inFlight)
+    {
+        if (2 * Headroom * inFlight >= Bytes)
+            _usedAt = options.TimeProvider.GetTimestamp();
+        else if (options.TimeProvider.GetElapsedTime(_usedAt) >= UnusedLasts)
+            DropUnused(inFlight);
+    }
+
+    /// <summary>
+    /// The unused part of the window may stem from a time when the links were faster. Filling it would then crowd out the replicas'
+    /// messages, and so delay the very answers that shrink it.
+    /// </summary>
+    public void DropUnused(long inFlight) => Bytes = Math.Clamp(inFlight, MinBytes, Bytes);
 
     /// <summary>Records the answer to a batch, with which <paramref name="inFlight"/> bytes were in flight when it was sent.</summary>
     public void Record(int batchBytes, long inFlight, TimeSpan latency)
@@ -38,12 +57,6 @@ internal sealed class CongestionWindow(ClientOptions options)
         if (gain < 0 || Bytes < Headroom * inFlight)
             Bytes = Math.Max(MinBytes, Bytes + (long)(gain * batchBytes));
     }
-
-    /// <summary>
-    /// Records that an answer is late. The window gives up its unused part, which may stem from a time when the links were faster. Filling
-    /// it would crowd out the replicas' messages, and so delay the very answers that shrink it.
-    /// </summary>
-    public void RecordDelay(long inFlight) => Bytes = Math.Clamp(inFlight, MinBytes, Bytes);
 
     /// <summary>How long that many bytes may stay in queues without any fault. It leaves time for a retry before callers give up.</summary>
     public TimeSpan TimeToDrain(long bytes) =>

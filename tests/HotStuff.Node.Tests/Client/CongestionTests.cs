@@ -27,25 +27,33 @@ public sealed class CongestionTests
         Assert.Equal((3, 3), (client.Statistics.BatchesSent, client.Statistics.Resends));
     }
 
-    [Fact]
-    public async Task Once_an_answer_is_late_the_client_no_longer_fills_the_window_of_a_faster_time()
+    [Theory]
+    [InlineData(1, 10)]
+    [InlineData(10, 0)]
+    public async Task The_window_of_a_faster_time_ends_when_more_than_f_gateways_are_late(int lateBatches, int thenSent)
     {
         await using var cluster = await FakeCluster.StartAsync();
-        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, batch) => cluster.Execute(batch));
-        await using var client = await ConnectAsync(cluster);
-        var sink = new Sink();
-        _ = client.SubmitManyAsync(Commands(100), sink).AsTask();
-        await Eventually.Holds(() => sink.Outcomes.Count == 100, "the results of the fast time");
-
-        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
-        _ = client.SubmitManyAsync(Commands(10), new Sink()).AsTask();
-        _time.Advance(Second / 2);
-        Assert.Equal(110, client.Statistics.BatchesSent);
+        await using var client = await ConnectWithLargeWindowAsync(cluster);
+        Assert.Equal(lateBatches, Offer(client, lateBatches));
 
         _time.Advance(Second);
-        _ = client.SubmitManyAsync(Commands(10), new Sink()).AsTask();
-        _time.Advance(Second / 10);
-        Assert.Equal(110, client.Statistics.BatchesSent);
+
+        Assert.Equal(thenSent, Offer(client, 10));
+    }
+
+    [Theory]
+    [InlineData(8, 10)]
+    [InlineData(10, 3)]
+    public async Task The_window_of_a_faster_time_ends_after_ten_seconds_of_a_light_load(int seconds, int thenSent)
+    {
+        await using var cluster = await FakeCluster.StartAsync();
+        await using var client = await ConnectWithLargeWindowAsync(cluster);
+
+        _time.Advance(seconds * Second / 2);
+        await client.SubmitAsync(new byte[1]);
+        _time.Advance(seconds * Second / 2);
+
+        Assert.Equal(thenSent, Offer(client, 10));
     }
 
     [Fact]
@@ -165,6 +173,29 @@ public sealed class CongestionTests
     private static CongestionWindow NewWindow() => new(new ClientOptions { Genesis = KeyGenerator.Create("test", 4).Genesis });
 
     private static ReadOnlyMemory<byte>[] Commands(int count) => [.. Enumerable.Repeat<ReadOnlyMemory<byte>>(new byte[Large], count)];
+
+    /// <summary>Returns how many of that many commands the client sends within half a second.</summary>
+    private long Offer(HotStuffClient client, int count)
+    {
+        var before = client.Statistics.BatchesSent;
+        _ = client.SubmitManyAsync(Commands(count), new Sink()).AsTask();
+        _time.Advance(Second / 2);
+        return client.Statistics.BatchesSent - before;
+    }
+
+    /// <summary>The cluster answers a burst at once, and then only small commands.</summary>
+    private async Task<HotStuffClient> ConnectWithLargeWindowAsync(FakeCluster cluster)
+    {
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, batch) =>
+        {
+            if (batch.FirstSequence <= 100 || batch.Encoded.Length < Large)
+                cluster.Execute(batch);
+        });
+        var (client, sink) = (await ConnectAsync(cluster), new Sink());
+        _ = client.SubmitManyAsync(Commands(100), sink).AsTask();
+        await Eventually.Holds(() => sink.Outcomes.Count == 100, "the results of the burst");
+        return client;
+    }
 
     private Task<HotStuffClient> ConnectAsync(FakeCluster cluster, int batchCommands = 1) =>
         cluster.ConnectToAllAsync(given => given with { TimeProvider = _time, ResendAfter = Second, MaxBatchCommands = batchCommands });
