@@ -7,6 +7,7 @@ namespace HotStuff.Client.Sessions;
 /// <list type="bullet">
 /// <item>Each timeout doubles the next timeout and the number of recipients.</item>
 /// <item>No batch times out before the bytes in flight have had time to drain. No send queue gets a retry while it holds a copy.</item>
+/// <item>While f+1 gateways are late, only the oldest batches are retried. More would keep congested links from recovering.</item>
 /// <item>If the gateway disconnects, another takes over at once. In a new epoch, every replica gets a retry at once.</item>
 /// <item>If the gateway rejects the batch, another takes over after the wait that the rejection asks for.</item>
 /// </list>
@@ -77,16 +78,19 @@ internal sealed class BatchSender(ClientOptions options, LinkPool links, TickTim
         ticks.TickSoon();
         var now = _time.GetTimestamp();
         var inFlight = Unanswered.Sum(batch => batch.BytesInFlight);
-        if (IsHonestGatewayLate(now))
+        var isCongested = IsHonestGatewayLate(now);
+        if (isCongested)
             _congestion.DropUnused(inFlight);
+        var retryBytes = isCongested ? CongestionWindow.MinBytes : long.MaxValue;
         var drain = _congestion.TimeToDrain(inFlight);
         var (slow, isBusy) = (links.SlowGateways(now), links.Current.AreTransferring());
         foreach (var batch in Unanswered)
         {
             if (batch.NeedsGatewayAt <= now)
                 SendToGateway(batch);
-            else if (batch.NeedsGatewayAt is null && IsOverdue(batch, now, drain, isBusy))
+            else if (batch.NeedsGatewayAt is null && retryBytes > 0 && IsOverdue(batch, now, drain, isBusy))
                 Retry(batch);
+            retryBytes -= batch.Message.Batch.Length;
 
             // A faulty gateway must not fill the window by sitting on batches. It gets no new ones while it is slow.
             Charge(batch, batch is { Timeouts: 0, Gateway: { } gateway } && slow.Contains(gateway) ? 0 : batch.BytesInFlight);

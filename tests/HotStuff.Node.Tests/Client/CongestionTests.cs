@@ -41,6 +41,18 @@ public sealed class CongestionTests
         Assert.Equal(thenSent, Offer(client, 10));
     }
 
+    [Fact]
+    public async Task While_more_than_f_gateways_are_late_only_the_oldest_batches_are_retried()
+    {
+        await using var cluster = await FakeCluster.StartAsync();
+        await using var client = await ConnectWithLargeWindowAsync(cluster);
+        Assert.Equal(20, Offer(client, 20));
+
+        _time.Advance(2 * Second);
+
+        Assert.Equal(3, client.Statistics.Resends);
+    }
+
     [Theory]
     [InlineData(8, 10)]
     [InlineData(10, 3)]
