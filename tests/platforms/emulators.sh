@@ -70,6 +70,8 @@ set_up_musl() {
   gcc -shared -fPIC -nostdlib -fno-builtin -o "$home/lib/ld-linux-x86-64.so.2" tests/platforms/musl-shim.c
   # The app host looks for musl in /lib.
   "$home/root/usr/bin/patchelf" --set-interpreter "$home/root/usr/lib/x86_64-linux-musl/libc.so" "$home/apphost"
+  # OpenSSL does not depend on the shim, so it finds the shim's functions only if the program itself does.
+  "$home/root/usr/bin/patchelf" --add-needed ld-linux-x86-64.so.2 "$home/apphost"
   write_script "$home/run" << 'END'
 DOTNET_ROOT_X64=$here/dotnet LD_LIBRARY_PATH=$here/lib exec "$@"
 END
