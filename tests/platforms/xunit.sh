@@ -12,11 +12,14 @@ run_tests() {
 
   step "$name on $platform"
   mkdir -p "$CACHE/results"
-  if ! env -C "$output" ./xunit.console "$name.dll" -notrait Run=long -nologo -nocolor -xml "$results" "${@:3}" < /dev/null ||
-    ! grep -q 'result="Pass"' "$results"; then
-    failed_projects+=("$2")
-  fi
+  rm -f "$results"
+  # The results decide, not the exit code: a replica that a test makes fail sets the exit code of its process to 1.
+  env -C "$output" ./xunit.console "$name.dll" -notrait Run=long -nologo -nocolor -xml "$results" "${@:3}" < /dev/null || true
+  has_passed "$results" || failed_projects+=("$2")
 }
+
+# The runner writes the results last, so a crash leaves none.
+has_passed() { grep -q 'result="Pass"' "$1" && ! grep -qE 'result="Fail"| errors="[1-9]' "$1"; }
 
 run_quick_tests() {
   local failed_projects=() project
