@@ -68,11 +68,18 @@ event_disk() {
   as "$owner" find machine/signer/signer -mindepth 1 -delete
   deliver_genesis "$owner"
   # The command needs a quorum, and the hostile replica may not seem ready at first.
-  if by_chance; then
-    eventually "$owner is seeded" tries "$owner" hotstuff restore "$work/vault/last.backup" --genesis genesis.json --data machine/node/data
-  fi
+  if by_chance; then eventually "$owner is seeded" seed_from_vault "$owner"; fi
   start "$owner"
   wait_until_ready "$owner"
+}
+
+# The backup may be years old. Once the keys that signed it are retired, it proves nothing, and another member takes a new one.
+seed_from_vault() {
+  tries "$1" hotstuff restore "$work/vault/last.backup" --genesis genesis.json --data machine/node/data && return
+  if [[ $said == *'are retired'*'add a newer backup'* ]]; then
+    back_up "$(printf '%s\n' "${members[@]}" | grep -vxm 1 "$1")"
+  fi
+  return 1
 }
 
 event_archive() {

@@ -108,7 +108,7 @@ internal sealed class RestorePlan
         }
 
         throw Failure(heads is [var newest, ..] && _failed.Count == 0
-            ? $"{HolderOf(newest)} is not known to be of this chain's history: {WhyNotHead(newest)}"
+            ? $"{HolderOf(newest)} is not known to be of this chain's history: {WhyNotHead(newest)}; add a newer backup or an archive"
             : "nothing can be restored");
     }
 

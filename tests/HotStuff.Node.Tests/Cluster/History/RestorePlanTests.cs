@@ -92,6 +92,7 @@ public sealed class RestorePlanTests : IDisposable
         AssertHas(Chain.Kept[2..], plan);
         AssertReports("not used, because height 12 of epoch 0 is not in this chain's history", plan);
         AssertFails("lost is not known to be", () => Plan(new(), Chain.Restored, _copies[0]));
+        AssertFails("add a newer backup", () => Plan(new(), Chain.Restored, _copies[0]));
     }
 
     [Fact]
