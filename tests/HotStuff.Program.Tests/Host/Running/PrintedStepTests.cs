@@ -25,7 +25,8 @@ public sealed class PrintedStepTests
         eval "$(step 'hotstuff member check.*')"
         mkdir -p archive/r0
         says next hotstuff provision --genesis alpha*chain.json --key replica-0.key --authority authority.key --signers \
-          --archive "$PWD/archive" --out 'my site'
+          --archive /srv/archive --out 'my site'
+        sed -i "s|/srv/archive|$PWD/archive|" 'my site'/*/node/replica.conf
         eval "$(step '(cd .*') &"
         started
         cd 'my site/operator'
