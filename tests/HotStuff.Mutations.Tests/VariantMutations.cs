@@ -20,6 +20,5 @@ public sealed class VariantMutations(ITestOutputHelper output)
     [InlineData("hotstuff2: the lock is a block too low")]
     [InlineData("basic: the pre-commit certificate does not lock")]
     [Trait("Run", "long")]
-    [Trait("Run", "long")]
     public void The_model_rejects_a_step_of_each_mutant(string mutant) => Refuse(mutant);
 }

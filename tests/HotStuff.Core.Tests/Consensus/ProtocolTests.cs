@@ -109,6 +109,7 @@ public class ProtocolTests
     }
 
     [Theory]
+    [Trait("Run", "long")]
     [MemberData(nameof(Scenario.Variants), MemberType = typeof(Scenario))]
     public void A_client_that_sends_one_command_after_the_other_never_waits_for_a_timer(string protocol, string leaders)
     {

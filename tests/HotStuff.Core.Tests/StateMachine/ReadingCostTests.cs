@@ -12,6 +12,7 @@ public sealed class ReadingCostTests
     private static readonly byte[] Scan = KeyValueCommand.Scan([], [], KeyValueCommand.MaxScanEntries);
 
     [Fact]
+    [Trait("Run", "long")]
     public void A_block_full_of_scans_reads_no_more_than_can_be_answered()
     {
         var machine = new Measured();

@@ -179,6 +179,7 @@ public sealed class ReplicatedStateTests
             iter: TestDepth.Of(200));
 
     [Theory]
+    [Trait("Run", "long")]
     [InlineData(true)]
     [InlineData(false)]
     public void A_damaged_snapshot_is_rejected_or_restored_exactly_and_never_in_part(bool isSigned)

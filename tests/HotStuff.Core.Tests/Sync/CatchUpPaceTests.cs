@@ -108,6 +108,7 @@ public sealed class CatchUpPaceTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void A_snapshot_that_was_rejected_for_ten_minutes_is_installed_within_half_a_minute_once_the_protocol_admits_it()
     {
         var run = AllWith(SnapshotAt(350, chunks: 10));

@@ -73,6 +73,7 @@ public sealed class EveryOutputTests : Akka.TestKit.Xunit2.TestKit
         code => Assert.Contains($"`{Names.Of(code)}`", Checkout.Read("docs/reference/http-api.md"), StringComparison.Ordinal));
 
     [Theory]
+    [Trait("Run", "long")]
     [MemberData(nameof(OwnCodes))]
     public async Task All_outputs_show_a_finding_of_the_node_in_the_same_words(string name)
     {

@@ -229,6 +229,7 @@ public sealed class PrivateValueTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_full_storage_quota_stops_new_values_but_no_erasure()
     {
         await StartAsync(new Offers(), new ProtocolLimits { StorageQuota = 64 * 1024 });

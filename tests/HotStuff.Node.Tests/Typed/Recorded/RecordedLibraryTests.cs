@@ -33,6 +33,7 @@ public sealed class RecordedLibraryTests
     };
 
     [Theory]
+    [Trait("Run", "long")]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
