@@ -22,7 +22,7 @@ internal sealed class CongestionWindow(ClientOptions options)
     // In multiples of ResendAfter. A client that joins an overloaded chain has never seen its latency without queues.
     private const int MaxTarget = 4;
 
-    // How long a window lasts of which the client uses only a small part.
+    // The window shrinks once the client has used only a small part of it for this long.
     private static readonly TimeSpan UnusedLasts = TimeSpan.FromSeconds(10);
 
     private readonly double _minTarget = ClientOptions.ForTimer(options.ResendAfter).TotalSeconds;
@@ -43,8 +43,8 @@ internal sealed class CongestionWindow(ClientOptions options)
     }
 
     /// <summary>
-    /// The unused part of the window may stem from a time when the links were faster. Filling it would then crowd out the replicas'
-    /// messages, and so delay the very answers that shrink it.
+    /// Shrinks the window to the bytes in flight. The rest may stem from a time when the links were faster. Filling it would then crowd
+    /// out the replicas' messages, and so delay the answers that shrink it.
     /// </summary>
     public void DropUnused(long inFlight) => Bytes = Math.Clamp(inFlight, MinBytes, Bytes);
 
