@@ -1,7 +1,7 @@
 namespace HotStuff.Mutations.Tests;
 
 /// <summary>
-/// Mutants quote the sources, so a source change can break their patterns. These quick tests detect that, because most hunts are long.
+/// Mutants quote the sources, so a source change can break their patterns. These quick tests detect that, because the hunts are long.
 /// </summary>
 public sealed class FittingTests
 {
