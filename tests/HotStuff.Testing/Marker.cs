@@ -5,6 +5,8 @@ namespace HotStuff.Testing;
 /// <summary>Searches files for a text: in UTF-8, UTF-16, hexadecimal digits, and Base64 at each alignment.</summary>
 public static class Marker
 {
+    private const int SharingViolation = unchecked((int)0x80070020);
+
     public static string New() => $"marker{Guid.NewGuid():N}";
 
     public static string[] FilesWith(string marker, string folder)
@@ -29,17 +31,17 @@ public static class Marker
     {
         try
         {
-            // Lock files are empty, and cannot be opened.
-            if (new FileInfo(file).Length == 0)
-                return [];
-            using var stream = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-            using var content = new MemoryStream();
-            stream.CopyTo(content);
-            return content.ToArray();
+            // Sockets have no length, and cannot be opened.
+            return new FileInfo(file).Length == 0 ? [] : OpenFile.ReadBytes(file);
         }
         catch (Exception problem) when (problem is FileNotFoundException or DirectoryNotFoundException)
         {
             // A running program has deleted it.
+            return [];
+        }
+        catch (IOException problem) when (problem.HResult == SharingViolation)
+        {
+            // Windows lets nobody read a snapshot while a replica writes it.
             return [];
         }
     }

@@ -322,12 +322,8 @@ public sealed class HolderTests : IAsyncLifetime
         return keys;
     }
 
-    private void Damage(string folder, string text)
-    {
-        using var file = File.OpenWrite(_world.PathOf($"{folder}/{Marker.FilesWith(text, _world.PathOf(folder)).Single()}"));
-        file.Seek(-1, SeekOrigin.End);
-        file.WriteByte((byte)'!');
-    }
+    private void Damage(string folder, string text) =>
+        OpenFile.DamageLastByte(_world.PathOf($"{folder}/{Marker.FilesWith(text, _world.PathOf(folder)).Single()}"));
 
     /// <summary>Counts the requests, and holds them until the test lets them pass.</summary>
     private sealed class Gated : IValueNetwork

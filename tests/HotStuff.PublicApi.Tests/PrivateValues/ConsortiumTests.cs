@@ -179,11 +179,7 @@ public sealed class ConsortiumTests : IDisposable
         var (common, altered) = (await ShareAsync(Alpha, "beta,gamma", 1, bytes: 100_000), await ShareAsync(Alpha, "gamma", 1));
         await OpenAsync(Beta, common);
         foreach (var file in new[] { common, altered }.SelectMany(lot => Marker.FilesWith(lot.Marker, Alpha.PathOf("data-private"))))
-        {
-            await using var stream = File.OpenWrite(Alpha.PathOf($"data-private/{file}"));
-            stream.Seek(-1, SeekOrigin.End);
-            stream.WriteByte((byte)'!');
-        }
+            OpenFile.DamageLastByte(Alpha.PathOf($"data-private/{file}"));
 
         var later = await ShareAsync(Alpha, "gamma", 10);
         await Gamma.StartAsync();
