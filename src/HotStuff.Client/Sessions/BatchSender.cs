@@ -7,7 +7,8 @@ namespace HotStuff.Client.Sessions;
 /// <list type="bullet">
 /// <item>Each timeout doubles the next timeout and the number of recipients.</item>
 /// <item>No batch times out before the bytes in flight have had time to drain. No send queue gets a retry while it holds a copy.</item>
-/// <item>While f+1 gateways are late, only the oldest batches are retried. More would keep congested links from recovering.</item>
+/// <item>While f+1 gateways are late, only the oldest batches are retried, and more as the retries are answered. Retrying all at once
+/// would keep congested links from recovering.</item>
 /// <item>If the gateway disconnects, another takes over at once. In a new epoch, every replica gets a retry at once.</item>
 /// <item>If the gateway rejects the batch, another takes over after the wait that the rejection asks for.</item>
 /// </list>
@@ -81,14 +82,18 @@ internal sealed class BatchSender(ClientOptions options, LinkPool links, TickTim
         var isCongested = IsHonestGatewayLate(now);
         if (isCongested)
             _congestion.DropUnused(inFlight);
-        var retryBytes = isCongested ? CongestionWindow.MinBytes : long.MaxValue;
+        else
+            _congestion.ResetRetries();
+        var retryBytes = isCongested ? _congestion.RetryBytes : long.MaxValue;
         var drain = _congestion.TimeToDrain(inFlight);
         var (slow, isBusy) = (links.SlowGateways(now), links.Current.AreTransferring());
         foreach (var batch in Unanswered)
         {
             if (batch.NeedsGatewayAt <= now)
                 SendToGateway(batch);
-            else if (batch.NeedsGatewayAt is null && retryBytes > 0 && IsOverdue(batch, now, drain, isBusy))
+            else if (retryBytes <= 0)
+                batch.AwaitsRetry = HasExpired(batch, now);
+            else if (batch.NeedsGatewayAt is null && IsOverdue(batch, now, drain, isBusy))
                 Retry(batch);
             retryBytes -= batch.Message.Batch.Length;
 
@@ -105,6 +110,8 @@ internal sealed class BatchSender(ClientOptions options, LinkPool links, TickTim
         // A batch that failed with its session says nothing about the network.
         if (_pending.Count > 0)
             _congestion.Record(batch.Message.Batch.Length, batch.LoadAtSend, latency);
+        if (batch.Timeouts > 0)
+            _congestion.RecordRetry(batch.Message.Batch.Length, _time.GetElapsedTime(batch.SentAt));
         _newestAnswered = Math.Max(_newestAnswered, batch.CreatedAt);
         Charge(batch, 0);
         EndAssignment(batch);
@@ -205,19 +212,22 @@ internal sealed class BatchSender(ClientOptions options, LinkPool links, TickTim
         batch.Gateway = gateway;
         batch.Assignment = gateway.Latency.Assign(now);
         batch.NeedsGatewayAt = null;
-        batch.SentAt = now;
+        batch.StartWait(now);
     }
 
     /// <summary>Whether f+1 gateways have late batches. Fewer may be faulty, which says nothing about the links.</summary>
     private bool IsHonestGatewayLate(long now) =>
-        Unanswered.Where(batch => batch.Timeouts > 0 || _time.GetElapsedTime(batch.SentAt, now) >= _timer.TimeoutAfter(0))
+        Unanswered.Where(batch => batch.Timeouts > 0 || HasExpired(batch, now))
             .Select(batch => batch.Gateway).OfType<ReplicaLink>().Distinct().Count() >= links.Current.Committee.OneHonest;
+
+    private bool HasExpired(OutstandingBatch batch, long now) =>
+        batch.AwaitsRetry || _time.GetElapsedTime(batch.SentAt, now) >= _timer.TimeoutAfter(batch.Timeouts);
 
     private bool IsOverdue(OutstandingBatch batch, long now, TimeSpan drain, bool isBusy)
     {
         var (waited, timeout) = (_time.GetElapsedTime(batch.SentAt, now), _timer.TimeoutAfter(batch.Timeouts));
         // On busy links the results may be in transit, and a retry would repeat them. A much later batch's results rule that out.
-        return waited >= timeout && waited >= drain
+        return HasExpired(batch, now) && waited >= drain
             && (!isBusy || waited >= options.OverallTimeout / 2 || _time.GetElapsedTime(batch.SentAt, _newestAnswered) >= timeout / 2);
     }
 
@@ -230,7 +240,7 @@ internal sealed class BatchSender(ClientOptions options, LinkPool links, TickTim
         Resends++;
         batch.Timeouts++;
         batch.Copies = copies;
-        batch.SentAt = _time.GetTimestamp();
+        batch.StartWait(_time.GetTimestamp());
     }
 
     private void Charge(OutstandingBatch batch, long bytes)

@@ -31,6 +31,9 @@ internal sealed class CongestionWindow(ClientOptions options)
 
     public long Bytes { get; private set; } = MinBytes;
 
+    /// <summary>The bytes of the oldest batches that may be retried during congestion. It tends towards the same target latency.</summary>
+    public long RetryBytes { get; private set; } = MinBytes;
+
     private double TargetSeconds => Math.Clamp(LatenciesInTarget * (_lowestLatency ?? 0), _minTarget, MaxTarget * _minTarget);
 
     /// <summary>Records a new batch, with which <paramref name="inFlight"/> bytes are in flight.</summary>
@@ -52,13 +55,21 @@ internal sealed class CongestionWindow(ClientOptions options)
     public void Record(int batchBytes, long inFlight, TimeSpan latency)
     {
         _lowestLatency = Math.Min(_lowestLatency ?? double.MaxValue, latency.TotalSeconds);
-        var gain = Math.Min((TargetSeconds / latency.TotalSeconds) - 1, MaxGain);
+        var gain = GainAt(latency);
         // A light load says nothing about the capacity.
         if (gain < 0 || Bytes < Headroom * inFlight)
             Bytes = Math.Max(MinBytes, Bytes + (long)(gain * batchBytes));
     }
 
+    /// <summary>Records the answer to a retried batch, with the time since its last retry.</summary>
+    public void RecordRetry(int batchBytes, TimeSpan latency) =>
+        RetryBytes = Math.Max(MinBytes, RetryBytes + (long)(GainAt(latency) * batchBytes));
+
+    public void ResetRetries() => RetryBytes = MinBytes;
+
     /// <summary>How long that many bytes may stay in queues without any fault. It leaves time for a retry before callers give up.</summary>
     public TimeSpan TimeToDrain(long bytes) =>
         TimeSpan.FromSeconds(Math.Min(Headroom * TargetSeconds * bytes / Bytes, options.OverallTimeout.TotalSeconds / 2));
+
+    private double GainAt(TimeSpan latency) => Math.Min((TargetSeconds / latency.TotalSeconds) - 1, MaxGain);
 }

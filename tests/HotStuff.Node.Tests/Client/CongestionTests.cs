@@ -1,5 +1,6 @@
 using HotStuff.Client.Sessions;
 using HotStuff.Client.Tests.Support;
+using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.Client.Tests;
@@ -51,6 +52,35 @@ public sealed class CongestionTests
         _time.Advance(2 * Second);
 
         Assert.Equal(3, client.Statistics.Resends);
+    }
+
+    [Theory]
+    [InlineData(200, new[] { 3, 12, 15 })]
+    [InlineData(1000, new[] { 3, 3, 3, 3, 3 })]
+    public async Task A_lost_backlog_is_retried_as_fast_as_the_retries_are_answered(int milliseconds, int[] retriedInRounds)
+    {
+        await using var cluster = await FakeCluster.StartAsync();
+        await using var client = await ConnectWithLargeWindowAsync(cluster);
+        var sink = new Sink();
+        _ = client.SubmitManyAsync(Commands(30), sink).AsTask();
+        _time.Advance(Second / 20);
+        Assert.Equal(130, client.Statistics.BatchesSent);
+        for (var tick = 0; tick < 60 && client.Statistics.Resends == 0; tick++)
+            _time.Advance(Second / 20);
+
+        foreach (var retried in retriedInRounds)
+        {
+            var answered = sink.Outcomes.Count;
+            Assert.Equal(retried, client.Statistics.Resends - answered);
+            await Eventually.Holds(() => Retried().Length == answered + retried, "the retries");
+            _time.Advance(TimeSpan.FromMilliseconds(milliseconds));
+            Array.ForEach(Retried()[answered..], cluster.Execute);
+            await Eventually.Holds(() => sink.Outcomes.Count == answered + retried, "their results");
+            _time.Advance(Second / 20);
+        }
+
+        CommandBatch[] Retried() =>
+            [.. cluster.Replicas.SelectMany(replica => replica.Retries).DistinctBy(batch => batch.Key).OrderBy(batch => batch.FirstSequence)];
     }
 
     [Theory]
