@@ -108,7 +108,8 @@ internal sealed class RestorePlan
         }
 
         throw Failure(heads is [var newest, ..] && _failed.Count == 0
-            ? $"{HolderOf(newest)} is not known to be of this chain's history: {WhyNotHead(newest)}; add a newer backup or an archive"
+            ? $"{HolderOf(newest)} is not known to be of this chain's history: {WhyNotHead(newest)}; "
+                + "add a newer backup or an archive that reaches the current epoch"
             : "nothing can be restored");
     }
 
