@@ -76,6 +76,7 @@ internal sealed class ReplicaDriver
         _lanes?.ReadSendQueues();
         _views.AreLinksFull = _context.AreLinksFull;
         _context.Timeout = _views.Timeout;
+        _context.IsVoting = Replica.CurrentView <= (Replica.Record.LastVote?.Statement.View ?? View.Genesis).Next;
         Replica.SetTiming(now.Steady, _views.Short);
         Replica.Tick(now.Steady, _views.BaseTimeout);
         var effects = Advance(input, now.TimeOfDay);

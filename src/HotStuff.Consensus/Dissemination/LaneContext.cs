@@ -48,6 +48,9 @@ internal sealed class LaneContext(ReplicaId self, long spreadAbove)
     /// <summary>The current view timeout.</summary>
     public required TimeSpan Timeout { get; set; }
 
+    /// <summary>Whether this replica has voted in the current view or the one before.</summary>
+    public bool IsVoting { get; set; }
+
     /// <summary>The connected peers.</summary>
     public IReadOnlyDictionary<ReplicaId, PeerLanes> Links { get; set; } = ImmutableDictionary<ReplicaId, PeerLanes>.Empty;
 

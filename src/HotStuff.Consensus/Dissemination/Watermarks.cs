@@ -43,6 +43,10 @@ internal sealed class Watermarks(LaneContext context, Lanes lanes)
     }
 
     /// <summary>Sends the watermarks to a gateway once its lane has brought enough bytes for it to time its link.</summary>
+    /// <remarks>
+    /// A replica that does not vote, such as one that is catching up, stays silent. As leader, the gateway would count it for the quorum
+    /// that has a batch, and the view would then wait for a voter that lacks the batch.
+    /// </remarks>
     public void Acknowledge(ReplicaId gateway, LaneEntry entry)
     {
         ref var bytes = ref _unacknowledged[entry.Lane.Position];
@@ -50,7 +54,7 @@ internal sealed class Watermarks(LaneContext context, Lanes lanes)
         if (bytes < ProvenSpeed.TimedBytes)
             return;
         bytes = 0;
-        if (context.Reads(gateway))
+        if (context.IsVoting && context.Reads(gateway))
             context.Send(gateway, Own());
     }
 

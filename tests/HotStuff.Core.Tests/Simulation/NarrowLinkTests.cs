@@ -126,6 +126,16 @@ public class NarrowLinkTests
     }
 
     [Fact]
+    public void A_replica_that_misses_its_votes_acknowledges_no_lane()
+    {
+        _replica.Handle(new ReplicaEvent.TimeoutCertificateFormed(new Consensus.Tests.Inputs().GivenUp(view: 9)));
+
+        _replica.Receive(3, new LaneBatch(1, Large(client: 1)));
+
+        Assert.Empty(_replica.SentTo<LaneWatermarks>(3));
+    }
+
+    [Fact]
     public void After_a_failed_view_no_timed_speed_counts_for_a_while()
     {
         var speed = new ProvenSpeed();
