@@ -15,6 +15,7 @@ internal sealed class Link(PeerAddress address, IActorRef target, Digest ownHist
     private bool _wasChallenged;
     private TimeSpan _retryPause = PeersActor.HelloInterval;
     private TimeSpan _untilRetry;
+    private UInt128? _nonceBeforeRival;
     private Digest? _history;
     private TimeSpan _endsPause;
     private TimeSpan _untilEnds;
@@ -108,6 +109,9 @@ internal sealed class Link(PeerAddress address, IActorRef target, Digest ownHist
         _wasChallenged = false;
     }
 
+    /// <summary>A restarted peer may answer the challenge that was open before it named its instance. It then starts to send.</summary>
+    public bool Awaits(LinkProof proof) => proof.Nonce == Nonce || (proof.Instance == Rival && proof.Nonce == _nonceBeforeRival);
+
     public void Prove(LinkProof proof, IdentityProof identity)
     {
         if (IsDisconnected || Instance != proof.Instance)
@@ -140,17 +144,18 @@ internal sealed class Link(PeerAddress address, IActorRef target, Digest ownHist
     public PeerLink Describe() => new(Address, Target, IsAuthenticated, Expected, OwnToken)
     {
         IsDisconnected = IsDisconnected,
+        HasOurProof = Answered is not null,
         Identity = Identity,
         Features = Features,
         IsObserver = IsObserver,
         IsForeign = IsForeign,
     };
 
-    /// <summary>Notes a rival instance and discards the nonce: only a fresh challenge shows which instance is alive.</summary>
+    /// <summary>Notes a rival instance and replaces the nonce: only a fresh challenge shows that the earlier instance is alive.</summary>
     public void Doubt(UInt128 rival)
     {
         if (Rival is null)
-            Nonce = null;
+            (_nonceBeforeRival, Nonce) = (Nonce, null);
         Rival = rival;
     }
 }

@@ -187,7 +187,10 @@ internal sealed class PeersActor : UntypedActor, IWithTimers
         // A peer that has returned need not wait for the next retry. But if its retries caused ours, two busy peers would never back off.
         if (((!link.IsAuthenticated || link.IsDisconnected) && link.Answered != hello.Nonce) || link.Rival is not null)
             Challenge(link);
+        var isFirstAnswer = link.Answered is null;
         link.Answered = hello.Nonce;
+        if (isFirstAnswer && link.IsAuthenticated)
+            Publish();
     }
 
     private LinkRefusal? WhyNot(Hello hello, Link? link) =>
@@ -236,7 +239,7 @@ internal sealed class PeersActor : UntypedActor, IWithTimers
     private LinkRefusal? WhyNot(LinkProof proof, Link? link) =>
         link is null ? LinkRefusal.NotAPeer
         : proof.To != Me ? LinkRefusal.WrongRecipient
-        : link.Nonce != proof.Nonce ? LinkRefusal.UnknownNonce
+        : !link.Awaits(proof) ? LinkRefusal.UnknownNonce
         : !link.MayCheck() ? LinkRefusal.TooMany
         : _setup.Verify(proof.From, StatementOf(proof), proof.Signature) ? null
         : LinkRefusal.BadSignature;

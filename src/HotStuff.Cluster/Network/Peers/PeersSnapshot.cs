@@ -36,6 +36,9 @@ internal sealed record PeerLink(PeerAddress Address, IActorRef Entry, bool Prove
     /// <summary>Whether the peer is present, and in this node's history.</summary>
     internal bool IsUp => IsPresent && !IsForeign;
 
+    /// <summary>Whether this node has answered a challenge of the peer, which discards its messages until then.</summary>
+    internal bool HasOurProof { get; init; }
+
     /// <summary>The signature that covers <see cref="Expected"/>.</summary>
     internal IdentityProof? Identity { get; init; }
 
@@ -73,8 +76,9 @@ internal sealed class PeersSnapshot
     public PeerLink? Find(ReplicaId replica) => _links.GetValueOrDefault(replica);
 
     /// <summary>The connected peers, and whether each supports lanes or needs full blocks.</summary>
+    /// <remarks>A lane starts once the peer accepts it. Otherwise its watermarks would claim batches that it has discarded.</remarks>
     internal IReadOnlyDictionary<ReplicaId, PeerLanes> Connected => Links
-        .Where(link => link.IsUp)
+        .Where(link => link is { IsUp: true, HasOurProof: true })
         .ToDictionary(link => link.Address.Replica, link => link.Features.HasFlag(LinkFeatures.Lanes) ? PeerLanes.Reads : PeerLanes.Whole);
 
     internal IEnumerable<ReplicaId> Lost => Links.Where(link => link.IsDisconnected || link.IsForeign).Select(link => link.Address.Replica);

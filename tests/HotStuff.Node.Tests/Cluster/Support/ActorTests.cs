@@ -36,6 +36,7 @@ public abstract class ActorTests : Akka.TestKit.Xunit2.TestKit
         new(new PeerAddress(new ReplicaId(peer), "localhost", 1000 + peer), target, Proven: true, Expected: TokenOf(peer), Own: OwnTokenFor(peer))
         {
             Identity = new IdentityProof(new ReplicaId(peer), default, default),
+            HasOurProof = true,
         };
 
     internal static PeersChanged Changed(params PeerLink[] links) => new(new PeersSnapshot(links));

@@ -320,6 +320,7 @@ public sealed class PeersActorTests : Akka.TestKit.Xunit2.TestKit
         Latest();
         _actor.Tell(proof);
         Restart(1);
+        Latest();
         _actor.Tell(proof);
         Assert.Equal(2, _counters.Refused(LinkRefusal.UnknownNonce));
         _subscriber.ExpectNoMsg(TimeSpan.Zero);
@@ -360,10 +361,38 @@ public sealed class PeersActorTests : Akka.TestKit.Xunit2.TestKit
 
         var second = Restart(1);
         Assert.NotEqual(first.Nonce, second.Nonce);
-        _subscriber.ExpectNoMsg(TimeSpan.Zero);
+        Assert.True(Latest().Find(new ReplicaId(1)) is { Proven: true } link && link.Expected == 0x99);
 
         _actor.Tell(ProofOf(1, second, token: 0xaa, instance: 0x777));
         Assert.Equal((UInt128)0xaa, Latest().Find(new ReplicaId(1))!.Expected);
+    }
+
+    [Theory]
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public void The_challenge_from_before_a_restart_may_be_answered_only_by_the_new_process(bool isNew, int refused)
+    {
+        _actor.Tell(ProofOf(1, Challenge(1)));
+        _actor.Tell(new PeersActor.ConnectionEnded(new ReplicaId(1)));
+        Clock.Advance(PeersActor.HelloInterval);
+        var open = Challenge(1);
+        _actor.Tell(HelloOf(1, 0x777, 5));
+
+        _actor.Tell(ProofOf(1, open, instance: isNew ? 0x777 : Instance(1)));
+
+        Assert.Equal(refused, _counters.Refused(LinkRefusal.UnknownNonce));
+    }
+
+    [Fact]
+    public void A_peer_gets_lanes_only_once_it_has_been_sent_a_proof()
+    {
+        Latest();
+        _actor.Tell(ProofOf(1, Challenge(1)));
+        Assert.Empty(Latest().Connected);
+
+        _actor.Tell(HelloOf(1, Instance(1), 5));
+
+        Assert.Equal([new ReplicaId(1)], Latest().Connected.Keys);
     }
 
     [Fact]
