@@ -84,18 +84,18 @@ internal sealed class BatchSender(ClientOptions options, LinkPool links, TickTim
             _congestion.DropUnused(inFlight);
         else
             _congestion.ResetRetries();
-        var retryBytes = isCongested ? _congestion.RetryBytes : long.MaxValue;
+        var olderBytes = 0L;
         var drain = _congestion.TimeToDrain(inFlight);
         var (slow, isBusy) = (links.SlowGateways(now), links.Current.AreTransferring());
         foreach (var batch in Unanswered)
         {
             if (batch.NeedsGatewayAt <= now)
                 SendToGateway(batch);
-            else if (retryBytes <= 0)
+            else if (isCongested && olderBytes >= _congestion.RetryBytes)
                 batch.AwaitsRetry = HasExpired(batch, now);
             else if (batch.NeedsGatewayAt is null && IsOverdue(batch, now, drain, isBusy))
                 Retry(batch);
-            retryBytes -= batch.Message.Batch.Length;
+            olderBytes += batch.Message.Batch.Length;
 
             // A faulty gateway must not fill the window by sitting on batches. It gets no new ones while it is slow.
             Charge(batch, batch is { Timeouts: 0, Gateway: { } gateway } && slow.Contains(gateway) ? 0 : batch.BytesInFlight);
@@ -238,7 +238,9 @@ internal sealed class BatchSender(ClientOptions options, LinkPool links, TickTim
         if (links.Send(batch.TryRetryAt, copies, batch.Gateway, toProposer: false) is null)
             return;
         Resends++;
-        batch.Timeouts++;
+        // The answers to earlier retries may have come from the first copies, and so said nothing about the links.
+        if (batch.Timeouts++ > 0)
+            _congestion.ResetRetries();
         batch.Copies = copies;
         batch.StartWait(_time.GetTimestamp());
     }

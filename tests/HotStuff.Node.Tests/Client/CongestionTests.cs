@@ -1,6 +1,5 @@
 using HotStuff.Client.Sessions;
 using HotStuff.Client.Tests.Support;
-using HotStuff.Consensus;
 using HotStuff.Crypto;
 
 namespace HotStuff.Client.Tests;
@@ -47,9 +46,8 @@ public sealed class CongestionTests
     {
         await using var cluster = await FakeCluster.StartAsync();
         await using var client = await ConnectWithLargeWindowAsync(cluster);
-        Assert.Equal(20, Offer(client, 20));
 
-        _time.Advance(2 * Second);
+        await LoseBacklogAsync(cluster, client);
 
         Assert.Equal(3, client.Statistics.Resends);
     }
@@ -61,26 +59,27 @@ public sealed class CongestionTests
     {
         await using var cluster = await FakeCluster.StartAsync();
         await using var client = await ConnectWithLargeWindowAsync(cluster);
-        var sink = new Sink();
-        _ = client.SubmitManyAsync(Commands(30), sink).AsTask();
-        _time.Advance(Second / 20);
-        Assert.Equal(130, client.Statistics.BatchesSent);
-        for (var tick = 0; tick < 60 && client.Statistics.Resends == 0; tick++)
-            _time.Advance(Second / 20);
+        var sink = await LoseBacklogAsync(cluster, client);
 
         foreach (var retried in retriedInRounds)
         {
-            var answered = sink.Outcomes.Count;
-            Assert.Equal(retried, client.Statistics.Resends - answered);
-            await Eventually.Holds(() => Retried().Length == answered + retried, "the retries");
-            _time.Advance(TimeSpan.FromMilliseconds(milliseconds));
-            Array.ForEach(Retried()[answered..], cluster.Execute);
-            await Eventually.Holds(() => sink.Outcomes.Count == answered + retried, "their results");
-            _time.Advance(Second / 20);
+            Assert.Equal(retried, client.Statistics.Resends - sink.Outcomes.Count);
+            await AnswerRetriesAsync(cluster, sink, retried, after: TimeSpan.FromMilliseconds(milliseconds));
         }
+    }
 
-        CommandBatch[] Retried() =>
-            [.. cluster.Replicas.SelectMany(replica => replica.Retries).DistinctBy(batch => batch.Key).OrderBy(batch => batch.FirstSequence)];
+    [Fact]
+    public async Task When_retries_time_out_too_only_the_oldest_batches_are_retried_again()
+    {
+        await using var cluster = await FakeCluster.StartAsync();
+        await using var client = await ConnectWithLargeWindowAsync(cluster);
+        var sink = await LoseBacklogAsync(cluster, client);
+        await AnswerRetriesAsync(cluster, sink, count: 3, after: Second / 5);
+        Assert.Equal(15, client.Statistics.Resends);
+
+        _time.Advance(4 * Second);
+
+        Assert.Equal(18, client.Statistics.Resends);
     }
 
     [Theory]
@@ -225,9 +224,35 @@ public sealed class CongestionTests
         return client.Statistics.BatchesSent - before;
     }
 
+    /// <summary>Sends 30 large commands at once, and lets time pass until the first are retried.</summary>
+    private async Task<Sink> LoseBacklogAsync(FakeCluster cluster, HotStuffClient client)
+    {
+        var sink = new Sink();
+        _ = client.SubmitManyAsync(Commands(30), sink).AsTask();
+        _time.Advance(Second / 20);
+        await Eventually.Holds(() => cluster.Replicas.Sum(replica => replica.Received.Count) == 130, "the batches");
+        for (var tick = 0; tick < 60 && client.Statistics.Resends == 0; tick++)
+            _time.Advance(Second / 20);
+        return sink;
+    }
+
+    private async Task AnswerRetriesAsync(FakeCluster cluster, Sink sink, int count, TimeSpan after)
+    {
+        var answered = sink.Outcomes.Count;
+        await Eventually.Holds(() => cluster.Replicas.Sum(replica => replica.Retries.Count) == 2 * (answered + count), "the retries");
+        _time.Advance(after);
+        var retried = cluster.Replicas.SelectMany(replica => replica.Retries).DistinctBy(batch => batch.Key);
+        foreach (var batch in retried.OrderBy(batch => batch.FirstSequence).Skip(answered))
+            cluster.Execute(batch);
+        await Eventually.Holds(() => sink.Outcomes.Count == answered + count, "their results");
+        _time.Advance(Second / 20);
+    }
+
     /// <summary>The cluster answers a burst at once, and then only small commands.</summary>
     private async Task<HotStuffClient> ConnectWithLargeWindowAsync(FakeCluster cluster)
     {
+        // Large results would still be arriving after f+1 have decided a command, and a client retries nothing meanwhile.
+        cluster.Replicas.ForEach(replica => replica.Apply = _ => ReadOnlyMemory<byte>.Empty);
         cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, batch) =>
         {
             if (batch.FirstSequence <= 100 || batch.Encoded.Length < Large)
