@@ -116,6 +116,9 @@ internal sealed class Link(PeerAddress address, IActorRef target, Digest ownHist
     {
         if (IsDisconnected || Instance != proof.Instance)
             _untilEnds = _endsPause = TimeSpan.Zero;
+        // A new process that has sent no challenge has no proof of ours.
+        if (IsAuthenticated && Instance != proof.Instance && Rival is null)
+            Answered = null;
         Disputes = Instance != proof.Instance ? 0 : Rival is null ? Disputes : Disputes + 1;
         (Identity, IsDisconnected, Expected, Instance, Nonce, Rival) = (identity, false, proof.Token, proof.Instance, null, null);
         (Features, _history) = (proof.Features, proof.History);

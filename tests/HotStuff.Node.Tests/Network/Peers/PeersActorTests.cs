@@ -396,6 +396,22 @@ public sealed class PeersActorTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
+    public void A_restarted_peer_gets_no_lanes_for_the_proof_that_its_earlier_process_was_sent()
+    {
+        _actor.Tell(ProofOf(1, Challenge(1)));
+        _actor.Tell(HelloOf(1, Instance(1), 5));
+        Receive<LinkProof>(1);
+        _actor.Tell(new PeersActor.ConnectionEnded(new ReplicaId(1)));
+        Clock.Advance(PeersActor.HelloInterval);
+
+        _actor.Tell(ProofOf(1, Challenge(1), instance: 0x777));
+
+        var late = CreateTestProbe();
+        _actor.Tell(new PeersActor.Subscribe(late.Ref));
+        Assert.True(late.ExpectMsg<PeersChanged>().Peers.Find(new ReplicaId(1)) is { IsUp: true, HasOurProof: false });
+    }
+
+    [Fact]
     public void A_hello_with_a_bad_signature_or_another_recipient_is_rejected()
     {
         _actor.Tell(HelloOf(1, 7, 5) with { Instance = 8 });
