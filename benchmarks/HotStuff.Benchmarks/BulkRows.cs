@@ -12,6 +12,7 @@ internal sealed class BulkRows(TestCluster cluster, int rows, Action<string, dou
     private const int Rounds = 5;
 
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(0.3);
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(5);
 
     private readonly TypedClient _shop = new(cluster.Client) { Patience = TimeSpan.FromMinutes(10) };
     private readonly Random _random = new(1);
@@ -50,9 +51,10 @@ internal sealed class BulkRows(TestCluster cluster, int rows, Action<string, dou
     private async Task OnceAsync(FormattableString name, Func<Task> work) =>
         report(FormattableString.Invariant(name), await MillisecondsOfAsync(work, atLeast: default));
 
-    /// <summary>Reports the median, so the first rounds may still compile code.</summary>
+    /// <summary>Reports the median of the rounds that follow a warm-up, in which .NET optimizes the code.</summary>
     private async Task RepeatAsync(FormattableString name, Func<Task> work)
     {
+        await MillisecondsOfAsync(work, WarmUp);
         var times = new List<double>();
         for (var round = 0; round < Rounds; round++)
             times.Add(await MillisecondsOfAsync(work, Round));

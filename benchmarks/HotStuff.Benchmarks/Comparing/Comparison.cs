@@ -73,7 +73,7 @@ internal sealed class Comparison(ComparisonOptions options, CancellationToken ca
             "engine" => () => MeasureEngineAsync(distanceMs: null),
             "distant" => () => MeasureEngineAsync(distanceMs: 100),
             "store" => MeasureStoreAsync,
-            "rows" => () => BulkRows.MeasureAsync(100_000, withManyKeys: false, (name, ms) => _table.Add($"table on disk, {name}: CPU ms", ms)),
+            "rows" => MeasureRowsAsync,
             _ => throw new FormatException($"--parts has '{part}'; allowed: start, service, settlement, engine, distant, store, rows"),
         });
         foreach (var part in parts)
@@ -95,6 +95,12 @@ internal sealed class Comparison(ComparisonOptions options, CancellationToken ca
             _table.Add("start of one replica, until a command is acknowledged: s", await TimeToStartAsync(service));
             _table.Add("start of one replica: CPU s", service.Servers.MeanCpu.TotalSeconds);
         }
+    }
+
+    private async Task MeasureRowsAsync()
+    {
+        for (var round = 0; round < options.Rounds; round++)
+            await BulkRows.MeasureAsync(100_000, withManyKeys: false, (name, ms) => _table.Add($"table on disk, {name}: CPU ms", ms));
     }
 
     private async Task MeasureServiceAsync()
