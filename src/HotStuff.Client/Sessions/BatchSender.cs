@@ -92,7 +92,7 @@ internal sealed class BatchSender(ClientOptions options, LinkPool links, TickTim
             if (batch.NeedsGatewayAt <= now)
                 SendToGateway(batch);
             else if (isCongested && olderBytes >= _congestion.RetryBytes)
-                batch.AwaitsRetry = HasExpired(batch, now);
+                batch.LatencyAtTimeout ??= HasExpired(batch, now) ? MinLatency : null;
             else if (batch.NeedsGatewayAt is null && IsOverdue(batch, now, drain, isBusy))
                 Retry(batch);
             olderBytes += batch.Message.Batch.Length;
@@ -212,7 +212,7 @@ internal sealed class BatchSender(ClientOptions options, LinkPool links, TickTim
         batch.Gateway = gateway;
         batch.Assignment = gateway.Latency.Assign(now);
         batch.NeedsGatewayAt = null;
-        batch.StartWait(now);
+        batch.SentAt = now;
     }
 
     /// <summary>Whether f+1 gateways have late batches. Fewer may be faulty, which says nothing about the links.</summary>
@@ -220,14 +220,13 @@ internal sealed class BatchSender(ClientOptions options, LinkPool links, TickTim
         Unanswered.Where(batch => batch.Timeouts > 0 || HasExpired(batch, now))
             .Select(batch => batch.Gateway).OfType<ReplicaLink>().Distinct().Count() >= links.Current.Committee.OneHonest;
 
-    private bool HasExpired(OutstandingBatch batch, long now) =>
-        batch.AwaitsRetry || _time.GetElapsedTime(batch.SentAt, now) >= _timer.TimeoutAfter(batch.Timeouts);
+    private bool HasExpired(OutstandingBatch batch, long now) => _time.GetElapsedTime(batch.SentAt, now) >= _timer.TimeoutOf(batch);
 
     private bool IsOverdue(OutstandingBatch batch, long now, TimeSpan drain, bool isBusy)
     {
-        var (waited, timeout) = (_time.GetElapsedTime(batch.SentAt, now), _timer.TimeoutAfter(batch.Timeouts));
+        var (waited, timeout) = (_time.GetElapsedTime(batch.SentAt, now), _timer.TimeoutOf(batch));
         // On busy links the results may be in transit, and a retry would repeat them. A much later batch's results rule that out.
-        return HasExpired(batch, now) && waited >= drain
+        return waited >= timeout && waited >= drain
             && (!isBusy || waited >= options.OverallTimeout / 2 || _time.GetElapsedTime(batch.SentAt, _newestAnswered) >= timeout / 2);
     }
 
@@ -242,7 +241,8 @@ internal sealed class BatchSender(ClientOptions options, LinkPool links, TickTim
         if (batch.Timeouts++ > 0)
             _congestion.ResetRetries();
         batch.Copies = copies;
-        batch.StartWait(_time.GetTimestamp());
+        batch.SentAt = _time.GetTimestamp();
+        batch.LatencyAtTimeout ??= MinLatency;
     }
 
     private void Charge(OutstandingBatch batch, long bytes)

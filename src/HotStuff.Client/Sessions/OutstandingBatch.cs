@@ -35,13 +35,13 @@ internal sealed class OutstandingBatch(long firstSequence, int count, Submit mes
     public long? NeedsGatewayAt { get; set; } = createdAt;
 
     /// <summary>Start of the current wait for an answer.</summary>
-    public long SentAt { get; private set; }
+    public long SentAt { get; set; }
 
     /// <summary>
-    /// Whether that wait has expired while older batches had their turn to be retried. Their late answers then raise the timeout, which
-    /// must not delay this batch again.
+    /// The <see cref="RetryTimer.MinLatency"/> when the batch was first retried, or had to wait for its turn. Higher latencies do not count
+    /// for it: they come from batches that were lost with it, so each recovered batch would make the rest wait longer.
     /// </summary>
-    public bool AwaitsRetry { get; set; }
+    public TimeSpan? LatencyAtTimeout { get; set; }
 
     /// <summary>How many times the batch has timed out.</summary>
     public int Timeouts { get; set; }
@@ -78,8 +78,6 @@ internal sealed class OutstandingBatch(long firstSequence, int count, Submit mes
 
     /// <summary>The latest denial of each committee position that would not order the batch; null before the first.</summary>
     public Dictionary<int, (string Reason, bool IsFinal)>? Denials { get; set; }
-
-    public void StartWait(long now) => (SentAt, AwaitsRetry) = (now, false);
 
     public bool TrySendTo(ReplicaLink gateway) => TrySend(gateway, Message);
 

@@ -44,13 +44,13 @@ internal sealed class RetryTimer(ClientOptions options)
         }
     }
 
-    /// <summary>The timeout of a request, given how many times it has already timed out.</summary>
-    public TimeSpan TimeoutAfter(int timeouts)
+    /// <summary>The timeout of a batch, given how many times it has already timed out.</summary>
+    public TimeSpan TimeoutOf(OutstandingBatch batch)
     {
+        var latency = Math.Min(MinLatency.Ticks, batch.LatencyAtTimeout?.Ticks ?? long.MaxValue);
         // However slow the chain was, a request is retried before its caller gives up.
-        var adapted = Math.Min(LatenciesInTimeout * MinLatency.Ticks, options.OverallTimeout.Ticks / 2);
-        var first = Math.Max(_resendAfter.Ticks, adapted);
+        var first = Math.Max(_resendAfter.Ticks, Math.Min(LatenciesInTimeout * latency, options.OverallTimeout.Ticks / 2));
         var max = Math.Max(MaxBackoff * _resendAfter.Ticks, first);
-        return new Backoff(TimeSpan.FromTicks(first), TimeSpan.FromTicks(max)).At(timeouts);
+        return new Backoff(TimeSpan.FromTicks(first), TimeSpan.FromTicks(max)).At(batch.Timeouts);
     }
 }

@@ -82,6 +82,25 @@ public sealed class CongestionTests
         Assert.Equal(18, client.Statistics.Resends);
     }
 
+    [Fact]
+    public async Task The_late_answers_of_other_retries_do_not_delay_the_next_retry_of_a_batch()
+    {
+        await using var cluster = await FakeCluster.StartAsync();
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
+        await using var client = await ConnectAsync(cluster);
+        var sink = new Sink();
+        _ = client.SubmitManyAsync(Commands(9, bytes: 1), sink).AsTask();
+        _time.Advance(1.5 * Second);
+        await Eventually.Holds(() => cluster.Replicas.Sum(replica => replica.Retries.Count) == 18, "the retries");
+        foreach (var batch in cluster.Replicas.SelectMany(replica => replica.Retries).DistinctBy(batch => batch.Key).Skip(1))
+            cluster.Execute(batch);
+        await Eventually.Holds(() => sink.Outcomes.Count == 8, "all results but one");
+
+        _time.Advance(2 * Second);
+
+        Assert.Equal(10, client.Statistics.Resends);
+    }
+
     [Theory]
     [InlineData(8, 10)]
     [InlineData(10, 3)]
@@ -213,7 +232,8 @@ public sealed class CongestionTests
 
     private static CongestionWindow NewWindow() => new(new ClientOptions { Genesis = KeyGenerator.Create("test", 4).Genesis });
 
-    private static ReadOnlyMemory<byte>[] Commands(int count) => [.. Enumerable.Repeat<ReadOnlyMemory<byte>>(new byte[Large], count)];
+    private static ReadOnlyMemory<byte>[] Commands(int count, int bytes = Large) =>
+        [.. Enumerable.Repeat<ReadOnlyMemory<byte>>(new byte[bytes], count)];
 
     /// <summary>Returns how many of that many commands the client sends within half a second.</summary>
     private long Offer(HotStuffClient client, int count)
