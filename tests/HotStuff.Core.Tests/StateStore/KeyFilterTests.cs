@@ -39,6 +39,7 @@ public sealed class KeyFilterTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void While_keys_come_and_expire_all_of_them_are_found_and_absent_ones_are_rarely_read()
     {
         var (entries, live) = (new OverlayEntries(_database, _ => { }), new Queue<byte[]>());

@@ -92,6 +92,7 @@ public sealed class ActorClusterTests : ActorTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public void Waiting_without_a_quorum_fails_with_the_condition_and_the_state_of_each_replica()
     {
         using var cluster = ActorCluster.Start(() => new Sum());

@@ -24,6 +24,7 @@ public sealed class CopyTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
+    [Trait("Run", "long")]
     public async Task A_consistent_copy_equals_the_tables_at_its_position_despite_writes_and_crashes(bool crashes)
     {
         var (random, subscriber) = (new Random(1), new Switchable(_chain) { HasLiar = true });

@@ -28,6 +28,7 @@ public sealed class EndUserTests
     [InlineData(Keycloak, """ "sub":"5e1d","azp":"web","sid":"c3","preferred_username":"ann" """, "5e1d",
         """ "sub":"a8f0","client_id":"billing","preferred_username":"service-account-billing" """, "a8f0")]
     [InlineData(Duende, """ "sub":"billing","client_id":"billing","auth_time":1 """, "billing", """ "client_id":"billing" """, "client_id=billing")]
+    [Trait("Run", "long")]
     public async Task People_and_machines_have_their_own_names_and_keys_on_every_way_in(
         string provider, string person, string personName, string machine, string machineName)
     {

@@ -32,6 +32,7 @@ public sealed class CircuitBreakerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task Actors_recover_after_a_refused_snapshot()
     {
         Assert.Contains("quota", await (await _app.RecoverAsync("a")).RunAsync(actor => actor.SaveSnapshot(new byte[200_000])));

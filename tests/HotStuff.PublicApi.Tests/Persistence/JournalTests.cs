@@ -106,6 +106,7 @@ public sealed class JournalTests
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task A_bad_id_or_snapshot_does_not_count_for_the_circuit_breakers()
     {
         await using var app = new App(_chain, """
@@ -144,6 +145,7 @@ public sealed class JournalTests
     [Theory]
     [InlineData(2048, 300_000)]
     [InlineData(65_536, 17 << 20)]
+    [Trait("Run", "long")]
     public async Task Long_events_and_snapshots_fit_the_chains_commands_and_leave_nothing_when_deleted(int maxCommandBytes, int length)
     {
         var (store, id, bytes) = (new EventStore(), new string('i', 512), new byte[length]);

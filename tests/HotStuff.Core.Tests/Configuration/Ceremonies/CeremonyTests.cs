@@ -9,6 +9,7 @@ public sealed class CeremonyTests
     [Theory]
     [InlineData(1)]
     [InlineData(4)]
+    [Trait("Run", "long")]
     public void Honest_operators_make_one_group_of_which_any_quorum_signs_and_one_less_does_not(int replicas) => AssertMakeGroup(replicas);
 
     [Fact]

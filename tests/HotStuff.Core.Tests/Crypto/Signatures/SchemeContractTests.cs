@@ -35,6 +35,7 @@ public sealed class SchemeContractTests
     [InlineData("bls-multi", 1, 1 + 48)]
     [InlineData("bls-multi", 4, 1 + 48)]
     [InlineData("bls-multi", 31, 4 + 48)]
+    [Trait("Run", "long")]
     public void Certificates_are_of_one_size_for_a_committee(string signatures, int replicas, int size)
     {
         var group = SchemeGroup.Of(signatures, replicas);

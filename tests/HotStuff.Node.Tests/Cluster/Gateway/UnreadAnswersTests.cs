@@ -18,6 +18,7 @@ public sealed class UnreadAnswersTests
     [Theory]
     [InlineData("queries")]
     [InlineData("handovers")]
+    [Trait("Run", "long")]
     public async Task A_slow_reader_gets_backpressure_and_loses_no_response(string kind)
     {
         await using var cluster = await FakeCluster.StartAsync(

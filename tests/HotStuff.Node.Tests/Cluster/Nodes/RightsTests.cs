@@ -147,6 +147,7 @@ public sealed class RightsTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task Beyond_the_budget_callers_are_denied_without_a_block_and_clients_with_rights_are_served()
     {
         await using var nodes = new TestNodes(1, Limits with { MaxSessions = 3 });

@@ -20,6 +20,7 @@ public sealed class ImportFromSpaceTests
     private readonly InMemoryClient _chain = new(new EventStore());
 
     [Fact]
+    [Trait("Run", "long")]
     public async Task Adapters_get_their_manifests_and_change_no_event_twice()
     {
         await using var app = new App(_chain, Settings);

@@ -77,6 +77,7 @@ public sealed class WholeClusterTests : ClusterScenarios
 
     [Theory]
     [MemberData(nameof(Chains))]
+    [Trait("Run", "long")]
     public void A_leader_that_reaches_too_few_is_replaced_and_catches_up(string protocol, string leaders)
     {
         Start(protocol, leaders);
@@ -107,6 +108,7 @@ public sealed class WholeClusterTests : ClusterScenarios
 
     [Theory]
     [MemberData(nameof(Protocols))]
+    [Trait("Run", "long")]
     public void Two_silent_leaders_in_a_row_cost_two_timeouts(string protocol)
     {
         Start(protocol, InTurn, replicas: protocol == "fast" ? 9 : 7);
@@ -127,6 +129,7 @@ public sealed class WholeClusterTests : ClusterScenarios
 
     [Theory]
     [MemberData(nameof(Chains))]
+    [Trait("Run", "long")]
     public void A_slow_leader_whose_proposal_comes_just_before_the_timeout_keeps_its_view(string protocol, string leaders)
     {
         Start(protocol, leaders);
@@ -146,6 +149,7 @@ public sealed class WholeClusterTests : ClusterScenarios
 
     [Theory]
     [MemberData(nameof(Chains))]
+    [Trait("Run", "long")]
     public void A_slow_leader_whose_proposal_comes_just_after_the_timeout_has_lost_its_view(string protocol, string leaders)
     {
         Start(protocol, leaders);
@@ -210,6 +214,7 @@ public sealed class WholeClusterTests : ClusterScenarios
 
     [Theory]
     [MemberData(nameof(Chains))]
+    [Trait("Run", "long")]
     public void A_replica_that_missed_many_views_joins_the_current_view_with_the_first_message(string protocol, string leaders) =>
         ComeBackAfter(views: 20, protocol, leaders);
 
