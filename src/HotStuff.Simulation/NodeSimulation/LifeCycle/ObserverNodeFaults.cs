@@ -61,6 +61,7 @@ internal sealed class ObserverNodeFaults(NodeWorld world, PlannedFault fault, Di
                 world.Count("observers slow");
                 world.Note($"the observer {node.Id} has a slow executor and disk");
                 node.Machine.ExecutorDelay = node.Machine.DiskDelay = TimeSpan.FromMilliseconds(dice.Pick([50, 300]));
+                world.Launch(_process, () => SpeedUpAtTheEndAsync(node));
                 break;
             case 2:
                 world.Count("observers frozen");
@@ -75,6 +76,17 @@ internal sealed class ObserverNodeFaults(NodeWorld world, PlannedFault fault, Di
         }
     }
 
+    /// <summary>The final comparison waits for a slow observer too, which could take minutes for a long chain.</summary>
+    private async Task SpeedUpAtTheEndAsync(SimulatedNode node)
+    {
+        while (!world.IsServed)
+            await _process.Delay(Pause);
+        SpeedUp(node);
+    }
+
+    private static void SpeedUp(SimulatedNode node) =>
+        (node.Machine.ExecutorDelay, node.Machine.DiskDelay) = (TimeSpan.Zero, Machine.UsualDiskDelay);
+
     private async Task ChangeOneAsync()
     {
         var node = dice.Pick(_observers);
@@ -82,8 +94,7 @@ internal sealed class ObserverNodeFaults(NodeWorld world, PlannedFault fault, Di
         {
             world.Count("observers promoted");
             _promoted = node;
-            node.Machine.ExecutorDelay = TimeSpan.Zero;
-            node.Machine.DiskDelay = Machine.UsualDiskDelay;
+            SpeedUp(node);
             var promotion = NextEpoch.Draft(Current, [.. Current.Validators, Current.FindObserver(node.Id)!]);
             await world.Operator.ChangeAsync($"the observer {node.Id} is promoted", promotion);
         }
