@@ -25,6 +25,23 @@ public static class Eventually
     public static Task Holds(Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string what = "") =>
         Holds(() => Task.FromResult(condition()), what);
 
+    /// <summary>
+    /// Waits for bulk work, whose duration depends on the machine. It fails only when no new state appears within the deadline, so the
+    /// work must have a finite number of states.
+    /// </summary>
+    public static async Task Reaches<T>(Func<Task<T>> read, Func<T, bool> isDone, string what, TimeProvider? time = null)
+    {
+        time ??= TimeProvider.System;
+        var (seen, lastProgress) = (new HashSet<T>(), time.GetTimestamp());
+        for (var state = await read(); !isDone(state); state = await read())
+        {
+            if (seen.Add(state))
+                lastProgress = time.GetTimestamp();
+            Assert.True(time.GetElapsedTime(lastProgress) < Deadline, $"stalled at {state}, waiting for: {what}");
+            await Task.Delay(Pause);
+        }
+    }
+
     /// <summary>The result of a task that must complete before the deadline.</summary>
     public static Task<T> Soon<T>(this Task<T> task) => task.WaitAsync(Deadline);
 

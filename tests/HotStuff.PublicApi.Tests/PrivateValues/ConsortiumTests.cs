@@ -364,7 +364,7 @@ public sealed class ConsortiumTests : IDisposable
         JsonSerializer.Deserialize<Counts>(await (at ?? Beta).CallAsync(HttpMethod.Get, $"lots/{lot.Name}"), JsonSerializerOptions.Web)!;
 
     private Task WhenAsync(Lot lot, Func<Counts, bool> holds, [System.Runtime.CompilerServices.CallerLineNumber] int line = 0) =>
-        Eventually.Holds(async () => holds(await CountAsync(lot)), $"the counts in line {line}");
+        Eventually.Reaches(() => CountAsync(lot), holds, $"the counts in line {line}");
 
     /// <summary>The members' folders and files that have a text.</summary>
     private string[] PlacesOf(string marker) =>
