@@ -35,6 +35,10 @@ internal class HostRuntime
     /// <summary>Starts an async method on the thread pool.</summary>
     public virtual Task Run(Func<Task> work) => Task.Run(work);
 
+    /// <summary>Runs work that blocks, such as an fsync, without holding a thread of the pool.</summary>
+    public virtual Task RunBlocking(Action work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
     public virtual void Queue(IThreadPoolWorkItem work) => ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
 
     /// <summary>Runs the action for each index below the count, in any order and possibly in parallel.</summary>

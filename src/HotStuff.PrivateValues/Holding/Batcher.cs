@@ -4,7 +4,7 @@ namespace HotStuff.PrivateValues;
 /// Runs an operation for single values. The calls that have to wait for their turn then run as one batch, which costs about as much as one
 /// of them: the same commands, fsyncs and rewrites of packs. Thread-safe.
 /// </summary>
-internal sealed class Batcher<TResult>(Func<List<Guid>, Task<TResult>> run)
+internal sealed class Batcher<TResult>(HostRuntime runtime, Func<List<Guid>, Task<TResult>> run)
 {
     // So a few callers do not wait for each other.
     public const int MaxInFlight = 4;
@@ -23,13 +23,13 @@ internal sealed class Batcher<TResult>(Func<List<Guid>, Task<TResult>> run)
             if (_inFlight < MaxInFlight)
             {
                 _inFlight++;
-                _ = Task.Run(RunBatchesAsync, CancellationToken.None);
+                _ = runtime.Run(RunBatchesAsync);
             }
         }
 
         try
         {
-            return await result.Task.WaitAsync(cancellation);
+            return await runtime.Relay(result.Task).WaitAsync(cancellation);
         }
         finally
         {
@@ -43,7 +43,7 @@ internal sealed class Batcher<TResult>(Func<List<Guid>, Task<TResult>> run)
         while (TakeBatch() is { } calls)
         {
             var batch = run([.. calls.Select(call => call.Id).Distinct()]);
-            await ((Task)batch).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await batch.Ended();
             calls.ForEach(call => call.Result.SetFromTask(batch));
         }
     }

@@ -4,7 +4,7 @@ namespace HotStuff.PrivateValues;
 /// The values that are on their way to the disk. A fetch claims its values before it reads their rows, and an erasure ends such claims
 /// before it deletes. So no value is stored after its erasure was confirmed. Thread-safe.
 /// </summary>
-internal sealed class Claims
+internal sealed class Claims(HostRuntime runtime)
 {
     private readonly Dictionary<Guid, Claim> _claims = [];
 
@@ -19,10 +19,10 @@ internal sealed class Claims
 
     public bool Has(Guid id) => Of([id]).Count > 0;
 
-    public Task WhenFree(IEnumerable<Guid> ids) => Task.WhenAll(Of(ids).Select(claim => claim.Ended));
+    public Task WhenFree(IEnumerable<Guid> ids) => Task.WhenAll(Of(ids).Select(claim => runtime.Relay(claim.Ended)));
 
     /// <summary>Cancels the claims of these ids, and waits for their end.</summary>
-    public Task EndAsync(IEnumerable<Guid> ids) => Task.WhenAll(Of(ids).Select(claim => claim.EndAsync()));
+    public Task EndAsync(IEnumerable<Guid> ids) => Task.WhenAll(Of(ids).Select(claim => claim.EndAsync(runtime)));
 
     private List<Claim> Of(IEnumerable<Guid> ids)
     {
@@ -45,9 +45,9 @@ internal sealed class Claims
 
         public Task Ended => _ended.Task;
 
-        public async Task EndAsync()
+        public async Task EndAsync(HostRuntime runtime)
         {
-            await _canceled.CancelAsync();
+            await runtime.CancelAsync(_canceled);
             await Ended;
         }
 

@@ -11,10 +11,10 @@ internal sealed class Holder
     private volatile string? _self;
     private volatile HostRole _role;
 
-    public Holder(IHotStuffClient client, IValueFiles files, IValueNetwork network, MemberHosts? hosts = null, TimeProvider? time = null)
+    public Holder(IHotStuffClient client, IValueFiles files, IValueNetwork network, MemberHosts? hosts = null, HostRuntime? runtime = null)
     {
         (Chain, _files, Network) = (new ValueChain(client), files, network);
-        (Hosts, Time) = (hosts ?? MemberHosts.Alone, time ?? TimeProvider.System);
+        (Hosts, Runtime) = (hosts ?? MemberHosts.Alone, runtime ?? Chain.Capabilities.Runtime);
         Downloader = new Downloader(network, Hosts, Time);
         (files as MirroredFiles)?.Missed = folder => _holdings.GetValueOrDefault(folder)?.Value.CheckWithin(TimeSpan.Zero);
     }
@@ -26,7 +26,9 @@ internal sealed class Holder
 
     public Downloader Downloader { get; }
 
-    public TimeProvider Time { get; }
+    public HostRuntime Runtime { get; }
+
+    public TimeProvider Time => Runtime.Time;
 
     public MemberHosts Hosts { get; }
 
@@ -76,5 +78,5 @@ internal sealed class Holder
     // With a grant of the wrong member, a host would otherwise delete all values as not its own.
     public static string FolderOf(string self, string sender) => $"{self[..16]}-from-{sender}";
 
-    private Shelf ShelfOf(string folder) => _shelves.GetOrAdd(folder, _ => new(() => new Shelf(_files, folder))).Value;
+    private Shelf ShelfOf(string folder) => _shelves.GetOrAdd(folder, _ => new(() => new Shelf(_files, folder, Runtime))).Value;
 }

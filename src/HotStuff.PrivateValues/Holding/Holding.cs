@@ -1,13 +1,10 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace HotStuff.PrivateValues;
 
 /// <summary>Fetches and erases the values that a member holds of one sender. Each step is safe to repeat. Thread-safe.</summary>
-[SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "They have no handles.")]
 internal sealed class Holding(Holder holder, string self, string sender, Shelf shelf)
 {
-    private readonly SemaphoreSlim _replaying = new(1);
-    private readonly SemaphoreSlim _erasing = new(1);
+    private readonly Turns _replaying = new();
+    private readonly Turns _erasing = new();
     private readonly Lock _lock = new();
     private long? _replayed;
     private long _checkAt;
@@ -20,7 +17,7 @@ internal sealed class Holding(Holder holder, string self, string sender, Shelf s
 
     public Shelf Shelf => shelf;
 
-    public Claims Claims { get; } = new();
+    public Claims Claims { get; } = new(holder.Runtime);
 
     /// <summary>Whether a restore may have undone erasures that this member has not repeated yet. Read it after a response.</summary>
     public bool NeedsReplay => Chain.History is not 0 and var history && history != (_replayed ??= shelf.ReadHistory());
@@ -63,23 +60,16 @@ internal sealed class Holding(Holder holder, string self, string sender, Shelf s
     /// <summary>After a restore, repeats the erasures that the chain has lost.</summary>
     public async Task ReplayAsync(CancellationToken cancellation)
     {
-        await _replaying.WaitAsync(cancellation);
-        try
-        {
-            if (!NeedsReplay)
-                return;
-            var history = Chain.History;
-            await shelf.RecoverLogsAsync();
-            foreach (var ids in shelf.ErasedIds().Chunk(ValueRules.MaxIds))
-                await RepeatErasuresAsync(ids, cancellation);
-            await shelf.WriteHistoryAsync(history);
-            _replayed = history;
-            CheckWithin(TimeSpan.Zero);
-        }
-        finally
-        {
-            _replaying.Release();
-        }
+        using var turn = await _replaying.TakeAsync(cancellation);
+        if (!NeedsReplay)
+            return;
+        var history = Chain.History;
+        await shelf.RecoverLogsAsync();
+        foreach (var ids in shelf.ErasedIds().Chunk(ValueRules.MaxIds))
+            await RepeatErasuresAsync(ids, cancellation);
+        await shelf.WriteHistoryAsync(history);
+        _replayed = history;
+        CheckWithin(TimeSpan.Zero);
     }
 
     public async Task RepeatErasuresAsync(Guid[] ids, CancellationToken cancellation)
@@ -91,7 +81,7 @@ internal sealed class Holding(Holder holder, string self, string sender, Shelf s
     /// <summary>Fetches a value that is missing or damaged, for a caller that waits for it.</summary>
     public Task<FetchResult> FetchNowAsync(ValueRow row, CancellationToken cancellation) => row.Length > ValueRow.SmallBytes
         ? FetchAsync([row.Id], isDamaged: true, cancellation)
-        : LazyInitializer.EnsureInitialized(ref _fetches, () => new(ids => FetchAsync(ids, isDamaged: true, CancellationToken.None)))
+        : LazyInitializer.EnsureInitialized(ref _fetches, () => new(holder.Runtime, ids => FetchAsync(ids, isDamaged: true, CancellationToken.None)))
             .RunAsync(row.Id, cancellation);
 
     /// <summary>Stores and acknowledges those of the values that this member should hold, and that no other call is fetching.</summary>
@@ -115,7 +105,7 @@ internal sealed class Holding(Holder holder, string self, string sender, Shelf s
 
     /// <summary>Erases a value on the chain, and deletes this member's copy.</summary>
     public Task EraseNowAsync(Guid id, CancellationToken cancellation) =>
-        LazyInitializer.EnsureInitialized(ref _erasures, () => new(async ids =>
+        LazyInitializer.EnsureInitialized(ref _erasures, () => new(holder.Runtime, async ids =>
         {
             await RequestErasureAsync(ids, CancellationToken.None);
             await EraseAsync(ids, CancellationToken.None);
@@ -125,23 +115,16 @@ internal sealed class Holding(Holder holder, string self, string sender, Shelf s
     /// <summary>Works through the queue of erasures once.</summary>
     public async Task EraseQueuedAsync(CancellationToken cancellation)
     {
-        await _erasing.WaitAsync(cancellation);
-        try
+        using var turn = await _erasing.TakeAsync(cancellation);
+        Guid? after = null;
+        do
         {
-            Guid? after = null;
-            do
-            {
-                var page = await Chain.ReadAsync(new ListPrivateValues(sender, Work.Erase, after, ValueRules.MaxPage), cancellation);
-                if (page.Ids.Length > 0)
-                    await EraseAsync(page.Ids, cancellation);
-                after = page.Next;
-            }
-            while (after is not null);
+            var page = await Chain.ReadAsync(new ListPrivateValues(sender, Work.Erase, after, ValueRules.MaxPage), cancellation);
+            if (page.Ids.Length > 0)
+                await EraseAsync(page.Ids, cancellation);
+            after = page.Next;
         }
-        finally
-        {
-            _erasing.Release();
-        }
+        while (after is not null);
     }
 
     private Task RequestErasureAsync(IEnumerable<Guid> ids, CancellationToken cancellation) =>

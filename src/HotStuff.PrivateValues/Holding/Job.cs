@@ -3,8 +3,8 @@ namespace HotStuff.PrivateValues;
 /// <summary>Background work of which one run is in flight at most. After a problem it pauses, for longer each time.</summary>
 /// <param name="run">Returns a problem, or null.</param>
 /// <param name="maxPause">The longest pause.</param>
-/// <param name="time">The clock.</param>
-internal sealed class Job(Func<CancellationToken, Task<string?>> run, TimeSpan maxPause, TimeProvider time)
+/// <param name="runtime">The clock and the threads.</param>
+internal sealed class Job(Func<CancellationToken, Task<string?>> run, TimeSpan maxPause, HostRuntime runtime)
 {
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(500);
 
@@ -18,15 +18,15 @@ internal sealed class Job(Func<CancellationToken, Task<string?>> run, TimeSpan m
     /// <summary>Starts a run, unless one is in flight, or the job pauses and the caller is patient.</summary>
     public void Start(bool isPatient, CancellationToken stopping)
     {
-        if (Running.IsCompleted && !(isPatient && _trouble is { } last && time.GetElapsedTime(last.At) < PauseAfter(last)))
-            Running = Task.Run(() => RunAsync(stopping), CancellationToken.None);
+        if (Running.IsCompleted && !(isPatient && _trouble is { } last && runtime.Time.GetElapsedTime(last.At) < PauseAfter(last)))
+            Running = runtime.Run(() => RunAsync(stopping));
     }
 
     /// <summary>Forgets the problem, because nothing is left to do.</summary>
     public void Settle() => _trouble = null;
 
     private TimeSpan PauseAfter(Trouble last) =>
-        TimeSpan.FromTicks(Math.Clamp(time.GetElapsedTime(last.Since, last.At).Ticks / 2, MinPause.Ticks, maxPause.Ticks));
+        TimeSpan.FromTicks(Math.Clamp(runtime.Time.GetElapsedTime(last.Since, last.At).Ticks / 2, MinPause.Ticks, maxPause.Ticks));
 
     private async Task RunAsync(CancellationToken stopping)
     {
@@ -41,7 +41,7 @@ internal sealed class Job(Func<CancellationToken, Task<string?>> run, TimeSpan m
             problem = failure is HotStuffException || FileErrors.Is(failure) ? FileErrors.Describe(failure) : $"{failure.GetType()}";
         }
 
-        var now = time.GetTimestamp();
+        var now = runtime.Time.GetTimestamp();
         _trouble = problem is null ? null : new Trouble(problem, _trouble?.Since ?? now, now);
     }
 }

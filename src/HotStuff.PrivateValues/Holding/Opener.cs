@@ -40,7 +40,7 @@ internal sealed class Opener(Holder holder, TimeSpan patience)
             if (problem is not null && holder.Time.GetElapsedTime(start) >= patience)
                 throw Refusals.Of(PrivateValueProblem.ValueUnavailable, problem);
             // Without a problem, another call is fetching the value, possibly with many more.
-            var pause = Task.Delay(Pause, holder.Time, cancellation);
+            var pause = holder.Runtime.Relay(Task.Delay(Pause, holder.Time, cancellation));
             await (problem is null ? Task.WhenAny(pause, holding.Claims.WhenFree([row.Id])) : pause);
         }
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 
 namespace HotStuff.PrivateValues;
@@ -10,11 +9,10 @@ internal sealed record ShareTerms(ImmutableArray<string> Readers, long EraseAt, 
 /// Stores a member's own values, and then registers them. Concurrent small values for the same readers share a file and a command.
 /// Thread-safe.
 /// </summary>
-[SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "They have no handles.")]
 internal sealed class Sharer(Holder holder, Opener opener)
 {
-    private readonly SemaphoreSlim _waiting = new(16 * Ids.PerPack);
-    private readonly SemaphoreSlim _commands = new(8);
+    private readonly Turns _waiting = new(16 * Ids.PerPack);
+    private readonly Turns _commands = new(8);
 
     // The packs that are not stored yet, oldest first.
     private readonly List<List<Share>> _packs = [];
@@ -24,9 +22,9 @@ internal sealed class Sharer(Holder holder, Opener opener)
     {
         if (bytes.Length > ValueRow.SmallBytes)
             return await ShareLargeAsync(bytes, Stream.Null, terms, cancellation);
-        await _waiting.WaitAsync(cancellation);
-        var share = new Share(terms) { Salted = new byte[Commitment.SaltBytes + bytes.Length] };
-        RandomNumberGenerator.Fill(share.Salted.AsSpan(0, Commitment.SaltBytes));
+        var place = await _waiting.TakeAsync(cancellation);
+        var share = new Share(terms) { Salted = new byte[Commitment.SaltBytes + bytes.Length], Place = place };
+        holder.Runtime.FillRandom(share.Salted.AsSpan(0, Commitment.SaltBytes));
         bytes.CopyTo(share.Salted.AsMemory(Commitment.SaltBytes));
         var max = holder.Chain.MaxNewValues;
         lock (_packs)
@@ -36,11 +34,11 @@ internal sealed class Sharer(Holder holder, Opener opener)
             else
                 _packs.Add([share]);
             if (!_isStoring)
-                _ = Task.Run(StorePacksAsync, CancellationToken.None);
+                _ = holder.Runtime.Run(StorePacksAsync);
             _isStoring = true;
         }
 
-        return await share.Result.Task.WaitAsync(cancellation);
+        return await holder.Runtime.Relay(share.Result.Task).WaitAsync(cancellation);
     }
 
     public async Task<PrivateValue> ShareAsync(Stream stream, ShareTerms terms, CancellationToken cancellation)
@@ -62,10 +60,10 @@ internal sealed class Sharer(Holder holder, Opener opener)
         if (start.Length > PrivateValue.MaxLength)
             throw TooLarge();
         var holding = await holder.HoldingOfAsync(await holder.SelfAsync(cancel), cancel);
-        var id = Ids.NewPack(holder.Time.GetUtcNow());
+        var id = Ids.NewPack(holder.Runtime);
         using var draft = holding.Shelf.CreateDraft();
         using var hash = Commitment.Begin(holding.Self, id);
-        foreach (var part in new[] { RandomNumberGenerator.GetBytes(Commitment.SaltBytes), start })
+        foreach (var part in new[] { holder.Runtime.RandomBytes(Commitment.SaltBytes), start })
         {
             hash.AppendData(part.Span);
             await draft.Stream.WriteAsync(part, cancel);
@@ -78,8 +76,8 @@ internal sealed class Sharer(Holder holder, Opener opener)
         var share = new Share(terms) { Entry = new FileEntry(id, commitment, start.Length + (int)length, terms.EraseAt) };
         var stored = holding.Shelf.AddAsync(draft, share.Entry);
         _ = RegisterAsync(holding, [share], stored);
-        await stored.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return await share.Result.Task.WaitAsync(cancel);
+        await stored.Ended();
+        return await holder.Runtime.Relay(share.Result.Task).WaitAsync(cancel);
     }
 
     /// <summary>While one pack is written, the next ones fill.</summary>
@@ -87,14 +85,14 @@ internal sealed class Sharer(Holder holder, Opener opener)
     {
         while (true)
         {
-            await _commands.WaitAsync();
+            var turn = await _commands.TakeAsync();
             List<Share> pack;
             lock (_packs)
             {
                 if (_packs.Count == 0)
                 {
                     _isStoring = false;
-                    _commands.Release();
+                    turn.Dispose();
                     return;
                 }
 
@@ -103,17 +101,17 @@ internal sealed class Sharer(Holder holder, Opener opener)
             }
 
             var stored = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            _ = SharePackAsync(pack, stored);
+            _ = SharePackAsync(pack, stored, turn);
             await stored.Task;
         }
     }
 
-    private async Task SharePackAsync(List<Share> pack, TaskCompletionSource isStored)
+    private async Task SharePackAsync(List<Share> pack, TaskCompletionSource isStored, IDisposable turn)
     {
         try
         {
             var holding = await holder.HoldingOfAsync(await holder.SelfAsync(CancellationToken.None), CancellationToken.None);
-            var first = Ids.NewPack(holder.Time.GetUtcNow());
+            var first = Ids.NewPack(holder.Runtime);
             foreach (var (index, share) in pack.Index())
             {
                 var (id, length) = (Ids.InPack(first, index), share.Salted.Length - Commitment.SaltBytes);
@@ -122,7 +120,7 @@ internal sealed class Sharer(Holder holder, Opener opener)
 
             var stored = holding.Shelf.AddAsync(pack.ConvertAll(share => (share.Entry!, share.Salted)));
             var registered = RegisterAsync(holding, pack, stored);
-            await stored.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await stored.Ended();
             isStored.SetResult();
             await registered;
         }
@@ -133,8 +131,8 @@ internal sealed class Sharer(Holder holder, Opener opener)
         finally
         {
             isStored.TrySetResult();
-            _waiting.Release(pack.Count);
-            _commands.Release();
+            pack.ForEach(share => share.Place?.Dispose());
+            turn.Dispose();
         }
     }
 
@@ -157,7 +155,7 @@ internal sealed class Sharer(Holder holder, Opener opener)
                 share.Result.SetResult(share.ToValue(holding.Self, registration.Readers));
             var rejected = shares.FindAll(share => rejections.ContainsKey(share.Entry!.Id));
             var outcomes = rejected.ConvertAll(share => ResolveAsync(holding, share, rejections[share.Entry!.Id]));
-            await ((Task)Task.WhenAll(outcomes)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(outcomes).Ended();
             await holding.Shelf.RemoveAsync(rejections.Keys);
             foreach (var (share, outcome) in rejected.Zip(outcomes))
                 share.Result.SetFromTask(outcome);
@@ -167,7 +165,7 @@ internal sealed class Sharer(Holder holder, Opener opener)
             // After any other failure the command may have run, so only the chain can tell later.
             var hasNotRun = failure is RefusedException or HotStuffClientException { MayHaveRun: false };
             var removed = hasNotRun ? holding.Shelf.RemoveAsync(ids) : null;
-            await (removed ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await (removed ?? Task.CompletedTask).Ended();
             if (removed is not { IsCompletedSuccessfully: true })
                 holding.CheckWithin(ShelfCheck.RegistrationTime);
             var told = FileErrors.Is(failure)
@@ -202,6 +200,9 @@ internal sealed class Sharer(Holder holder, Opener opener)
 
         /// <summary>Empty for a large value.</summary>
         public byte[] Salted { get; init; } = [];
+
+        /// <summary>A small value's place among those that wait in memory.</summary>
+        public IDisposable? Place { get; init; }
 
         public FileEntry? Entry { get; set; }
 

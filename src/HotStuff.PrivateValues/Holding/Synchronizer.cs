@@ -34,12 +34,12 @@ internal sealed class Synchronizer
     public Synchronizer(Holder holder, Func<CancellationToken, Task<string?>>? tidy = null)
     {
         (_holder, _server) = (holder, new ValueServer(holder));
-        _publication = new Job(PublishAsync, maxPause: TimeSpan.FromSeconds(30), holder.Time);
-        _expiry = new Job(RemoveExpiredAsync, LongPause, holder.Time);
+        _publication = new Job(PublishAsync, maxPause: TimeSpan.FromSeconds(30), holder.Runtime);
+        _expiry = new Job(RemoveExpiredAsync, LongPause, holder.Runtime);
         var succession = new Succession(holder);
-        _handover = new Job(succession.HandOverAsync, ShortPause, holder.Time);
-        _release = new Job(succession.ReleaseAsync, LongPause, holder.Time);
-        _tidying = new Job(tidy ?? (_ => Task.FromResult<string?>(null)), LongPause, holder.Time);
+        _handover = new Job(succession.HandOverAsync, ShortPause, holder.Runtime);
+        _release = new Job(succession.ReleaseAsync, LongPause, holder.Runtime);
+        _tidying = new Job(tidy ?? (_ => Task.FromResult<string?>(null)), LongPause, holder.Runtime);
     }
 
     public IEnumerable<Job> Jobs =>
@@ -150,12 +150,12 @@ internal sealed class Synchronizer
         public SenderJobs(Holder holder, Holding holding)
         {
             Holding = holding;
-            _queues[Work.Erase] = new Job(EraseAsync, ShortPause, holder.Time);
+            _queues[Work.Erase] = new Job(EraseAsync, ShortPause, holder.Runtime);
             foreach (var queue in new[] { Work.FetchSmall, Work.FetchLarge })
-                _queues[queue] = new Job(new Delivery(holder, holding, queue).RunAsync, ShortPause, holder.Time);
+                _queues[queue] = new Job(new Delivery(holder, holding, queue).RunAsync, ShortPause, holder.Runtime);
             var check = new ShelfCheck(holder, holding);
-            _clean = new Job(CleanAsync, LongPause, holder.Time);
-            _refill = new Job(check.RefillAsync, LongPause, holder.Time);
+            _clean = new Job(CleanAsync, LongPause, holder.Runtime);
+            _refill = new Job(check.RefillAsync, LongPause, holder.Runtime);
 
             async Task<string?> EraseAsync(CancellationToken stopping)
             {

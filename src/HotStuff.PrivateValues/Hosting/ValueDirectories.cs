@@ -28,17 +28,14 @@ internal sealed record ValueDirectories(string ContentRoot, string Data, string 
         {
             var own = new DiskFiles(Path.Combine(Root, Chain));
             own.Prepare();
-            return Backup is null
-                ? (own, held)
-                : (new MirroredFiles(own, new DiskFiles(Path.Combine(Backup, Chain)), Backup) { FindRival = RivalFor }, held);
+            var volume = Backup is null ? null : new BackupVolume(this, Backup);
+            return (volume is null ? own : new MirroredFiles(own, volume.Files, volume.Prepare), held);
         }
         catch
         {
             held.Dispose();
             throw;
         }
-
-        string? RivalFor(string folder) => new DirectoryClaims(this, folder).RivalForBackup;
     }
 
     /// <summary>Moves the member's values out of former directories. Returns a problem if values stay that no erasure reaches.</summary>
@@ -86,7 +83,7 @@ internal sealed record ValueDirectories(string ContentRoot, string Data, string 
             foreach (var sender in Holder.SendersIn(files, self).ToList())
             {
                 var check = new ShelfCheck(holder, await holder.HoldingOfAsync(sender, cancellation));
-                var shelf = new Shelf(files, Holder.FolderOf(self, sender));
+                var shelf = new Shelf(files, Holder.FolderOf(self, sender), holder.Runtime);
                 if (takesErasures)
                     await check.InheritErasuresAsync(shelf, cancellation);
                 await check.CopyAsync(shelf, cancellation);

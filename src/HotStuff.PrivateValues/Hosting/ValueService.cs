@@ -12,38 +12,24 @@ namespace HotStuff.PrivateValues;
 internal sealed partial class ValueService : IHostedLifecycleService, IHealthCheck, IAsyncDisposable, IDisposable
 {
     private static readonly TimeSpan OpenPatience = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(1);
-
-    // A shorter problem is usually the restart of a member.
-    private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(5);
 
     private readonly HostedValues _hosted;
     private readonly StartFailure? _failure;
     private readonly ILogger _log;
-    private readonly TimeProvider _time = TimeProvider.System;
     private readonly CancellationTokenSource _stopping = new();
     private readonly TaskCompletionSource<Holder> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Dictionary<Job, (long Since, long At)> _logged = [];
-    private readonly Job _poll;
     private IDisposable? _lock;
     private Holder? _holder;
-    private volatile Synchronizer? _synchronizer;
+    private volatile ValueHost? _host;
     private Task _running = Task.CompletedTask;
-    private volatile bool _isBusy;
 
     public ValueService(HostedValues hosted, ILoggerFactory loggers, StartFailure? failure = null)
     {
         (_hosted, _failure, _log) = (hosted, failure, loggers.CreateLogger("HotStuff.PrivateValues"));
-        _poll = new Job(PollAsync, maxPause: TimeSpan.FromSeconds(5), _time);
         Client = new PrivateValueClient(() => _started.Task, OpenPatience);
     }
 
     public PrivateValueClient Client { get; }
-
-    private IEnumerable<Job> Troubled => (_synchronizer?.Jobs ?? []).Prepend(_poll)
-        .Where(job => job.Trouble is { } trouble && _time.GetElapsedTime(trouble.Since, trouble.At) >= Tolerance);
 
     /// <summary>The client works from here on, so that the application's own hosted services can use it while they start.</summary>
     public async Task StartingAsync(CancellationToken cancellationToken)
@@ -98,8 +84,12 @@ internal sealed partial class ValueService : IHostedLifecycleService, IHealthChe
             throw told;
         }
 
-        _synchronizer = synchronizer;
-        _running = Task.Run(RunAsync, CancellationToken.None);
+        _host = new ValueHost(holder, synchronizer)
+        {
+            Warn = problem => LogProblem(_log, problem),
+            Polled = () => ShowHolders(synchronizer.Members),
+        };
+        _running = Task.Run(() => _host.RunAsync(_stopping.Token), CancellationToken.None);
     }
 
     /// <summary>Ends the work before the replica stops.</summary>
@@ -114,7 +104,7 @@ internal sealed partial class ValueService : IHostedLifecycleService, IHealthChe
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        Task.FromResult(Troubled.Select(job => job.Trouble?.Problem).OfType<string>().Distinct().ToList() is [_, ..] problems
+        Task.FromResult(_host?.Problems.ToList() is [_, ..] problems
             ? HealthCheckResult.Degraded(string.Join("; ", problems))
             : HealthCheckResult.Healthy());
 
@@ -136,57 +126,13 @@ internal sealed partial class ValueService : IHostedLifecycleService, IHealthChe
     [LoggerMessage(2, LogLevel.Warning, "private values: {Problem}")]
     private static partial void LogProblem(ILogger log, string problem);
 
-    private async Task RunAsync()
+    private void ShowHolders(IEnumerable<Peer> members)
     {
-        while (!_stopping.IsCancellationRequested)
-        {
-            _poll.Start(isPatient: true, _stopping.Token);
-            await _poll.Running;
-            if (_stopping.IsCancellationRequested)
-                break;
-            if (_poll.Trouble is { } trouble && _time.GetElapsedTime(trouble.Since) >= Tolerance)
-                _synchronizer!.ExpireWithoutChain(_stopping.Token);
-            LogProblems();
-            await Task.Delay(_isBusy ? BusyInterval : IdleInterval, _time, _stopping.Token)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        await _synchronizer!.WhenIdle;
-    }
-
-    private async Task<string?> PollAsync(CancellationToken stopping)
-    {
-        _isBusy = false;
-        try
-        {
-            _isBusy = await _synchronizer!.PollAsync(isPatient: true, stopping);
-            var holders = _synchronizer.Members.SelectMany(member => member.Contacts.Where(contact => MayHave(member, contact)));
-            _hosted.Node?.Counters.ValueHolders = [.. holders.Select(contact => new ReplicaId(contact.Replica!.Value))];
-        }
-        catch (RefusedException refusal) when (refusal.Kind == RefusalKind.NotUnderstood)
-        {
-            // The version of the rules that has private values is not active yet.
-        }
-
-        return null;
+        var holders = members.SelectMany(member => member.Contacts.Where(contact => MayHave(member, contact)));
+        _hosted.Node?.Counters.ValueHolders = [.. holders.Select(contact => new ReplicaId(contact.Replica!.Value))];
 
         // No member may keep another's replica from being switched off.
         bool MayHave(Peer member, Contact contact) =>
             _hosted.Hosts.NodeOf(contact.Replica) is { } node && (node.Member ?? member.Id) == member.Id;
-    }
-
-    private void LogProblems()
-    {
-        foreach (var job in Troubled)
-        {
-            if (job.Trouble is not { } trouble
-                || (_logged.TryGetValue(job, out var last) && last.Since == trouble.Since && _time.GetElapsedTime(last.At) < LogInterval))
-            {
-                continue;
-            }
-
-            _logged[job] = (trouble.Since, _time.GetTimestamp());
-            LogProblem(_log, trouble.Problem);
-        }
     }
 }

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.Buffers.Binary;
-using System.Security.Cryptography;
 
 namespace HotStuff.PrivateValues;
 
@@ -22,11 +21,11 @@ internal static class Ids
     public static bool IsMember(string? id) => id is { Length: 2 * MemberBytes } && !id.AsSpan().ContainsAnyExcept(Digits);
 
     /// <summary>It starts with the time, so that the replicas add new rows next to each other.</summary>
-    public static Guid NewPack(DateTimeOffset now)
+    public static Guid NewPack(HostRuntime runtime)
     {
         Span<byte> bytes = stackalloc byte[Bytes];
-        BinaryPrimitives.WriteInt64BigEndian(bytes, now.ToUnixTimeMilliseconds() << 16);
-        RandomNumberGenerator.Fill(bytes[8..]);
+        BinaryPrimitives.WriteInt64BigEndian(bytes, runtime.Time.GetUtcNow().ToUnixTimeMilliseconds() << 16);
+        runtime.FillRandom(bytes[8..]);
         return PackFrom(bytes);
     }
 

@@ -10,7 +10,8 @@ internal interface IValueFiles
     /// <summary>Null if the file is absent. The stream stays readable if the file is replaced or deleted.</summary>
     Stream? Open(string folder, string name);
 
-    DateTimeOffset WrittenAt(string folder, string name);
+    /// <summary>Null if the file is absent.</summary>
+    FileStamp? StampOf(string folder, string name);
 
     IDraft CreateDraft();
 
@@ -28,5 +29,8 @@ internal interface IDraft : IDisposable
 {
     Stream Stream { get; }
 
-    void Commit(string folder, string name);
+    /// <summary>A copy gets the time of its original.</summary>
+    void Commit(string folder, string name, DateTimeOffset? writtenAt = null);
 }
+
+internal readonly record struct FileStamp(long Length, DateTimeOffset WrittenAt);

@@ -6,24 +6,18 @@ namespace HotStuff.PrivateValues;
 /// </summary>
 /// <param name="own">The files that are used.</param>
 /// <param name="backup">Their copy.</param>
-/// <param name="volume">A directory that must exist before the copy is used. It is missing while its volume is not mounted.</param>
-internal sealed class MirroredFiles(DiskFiles own, DiskFiles backup, string volume) : IValueFiles
+/// <param name="prepare">Gets a folder before each use of the copy, and throws if the copy must not be used.</param>
+internal sealed class MirroredFiles(IValueFiles own, IValueFiles backup, Action<string> prepare) : IValueFiles
 {
     // File systems store times with different precision.
     private static readonly TimeSpan SameTime = TimeSpan.FromSeconds(2);
 
-    private readonly Lock _preparing = new();
-    private bool _isPrepared;
-
     /// <summary>Called with the folder whose copy has missed a change.</summary>
     public Action<string>? Missed { get; set; }
 
-    /// <summary>Returns the directory of another host that has a folder's copy, which this host must then leave alone.</summary>
-    public Func<string, string?>? FindRival { get; init; }
-
     public IValueFiles OpenBackup(string folder)
     {
-        Prepare(folder);
+        prepare(folder);
         return backup;
     }
 
@@ -33,7 +27,7 @@ internal sealed class MirroredFiles(DiskFiles own, DiskFiles backup, string volu
 
     public Stream? Open(string folder, string name) => own.Open(folder, name);
 
-    public DateTimeOffset WrittenAt(string folder, string name) => own.WrittenAt(folder, name);
+    public FileStamp? StampOf(string folder, string name) => own.StampOf(folder, name);
 
     public IDraft CreateDraft() => new Draft(this, own.CreateDraft());
 
@@ -61,8 +55,8 @@ internal sealed class MirroredFiles(DiskFiles own, DiskFiles backup, string volu
     /// <summary>The files that only one side has, or that differ.</summary>
     public IEnumerable<string> Unequal(string folder)
     {
-        Prepare(folder);
-        return backup.List(folder).Where(name => !File.Exists(own.PathOf(folder, name)))
+        prepare(folder);
+        return backup.List(folder).Where(name => own.StampOf(folder, name) is null)
             .Concat(own.List(folder).Where(name => Differs(folder, name)));
     }
 
@@ -77,50 +71,31 @@ internal sealed class MirroredFiles(DiskFiles own, DiskFiles backup, string volu
     /// <summary>Replaces a missing or damaged file with its copy, if there is one.</summary>
     public void Import(string folder, string name) => Try(folder, () => Copy(backup, own, folder, name));
 
-    private static void Copy(DiskFiles from, DiskFiles to, string folder, string name)
+    private static void Copy(IValueFiles from, IValueFiles to, string folder, string name)
     {
         using var source = from.Open(folder, name);
         if (source is null)
             return;
         using var draft = to.CreateDraft();
         source.CopyTo(draft.Stream, Commitment.ChunkBytes);
-        draft.Commit(folder, name);
-        File.SetLastWriteTimeUtc(to.PathOf(folder, name), from.WrittenAt(folder, name).UtcDateTime);
+        draft.Commit(folder, name, from.StampOf(folder, name)?.WrittenAt);
     }
 
     private void ImportIfMissing(string folder, string name)
     {
-        if (!File.Exists(own.PathOf(folder, name)))
+        if (own.StampOf(folder, name) is null)
             Copy(backup, own, folder, name);
     }
 
-    private bool Differs(string folder, string name)
-    {
-        var (file, copy) = (new FileInfo(own.PathOf(folder, name)), new FileInfo(backup.PathOf(folder, name)));
-        return file.Exists
-            && (!copy.Exists || copy.Length != file.Length || (copy.LastWriteTimeUtc - file.LastWriteTimeUtc).Duration() > SameTime);
-    }
-
-    private void Prepare(string folder)
-    {
-        if (!Directory.Exists(volume))
-            throw new DirectoryNotFoundException($"the backup directory {volume} is missing: create it, or mount its volume");
-        lock (_preparing)
-        {
-            if (_isPrepared)
-                return;
-            if (FindRival?.Invoke(folder) is { } rival)
-                throw new IOException($"{volume} is the backup of {rival}: choose another, or delete that directory if it is out of use");
-            backup.Prepare();
-            _isPrepared = true;
-        }
-    }
+    private bool Differs(string folder, string name) => own.StampOf(folder, name) is { } file
+        && (backup.StampOf(folder, name) is not { } copy || copy.Length != file.Length
+            || (copy.WrittenAt - file.WrittenAt).Duration() > SameTime);
 
     private void Try(string folder, Action change)
     {
         try
         {
-            Prepare(folder);
+            prepare(folder);
             change();
         }
         catch (Exception problem) when (FileErrors.Is(problem))
@@ -135,9 +110,9 @@ internal sealed class MirroredFiles(DiskFiles own, DiskFiles backup, string volu
     {
         public Stream Stream => draft.Stream;
 
-        public void Commit(string folder, string name)
+        public void Commit(string folder, string name, DateTimeOffset? writtenAt = null)
         {
-            draft.Commit(folder, name);
+            draft.Commit(folder, name, writtenAt);
             files.Export(folder, name);
         }
 

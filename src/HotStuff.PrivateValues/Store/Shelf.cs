@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Diagnostics.CodeAnalysis;
 
 namespace HotStuff.PrivateValues;
 
@@ -7,8 +6,7 @@ namespace HotStuff.PrivateValues;
 /// The folder with the values that a member holds of one sender. A change replaces whole files, so an erased value is in none of them, and
 /// the folder can be copied at any time. Thread-safe.
 /// </summary>
-[SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "They have no handles.")]
-internal sealed class Shelf(IValueFiles files, string folder)
+internal sealed class Shelf(IValueFiles files, string folder, HostRuntime runtime)
 {
     private const string PackSuffix = ".pack";
     private const string ValueSuffix = ".value";
@@ -18,7 +16,7 @@ internal sealed class Shelf(IValueFiles files, string folder)
     private const int MaxLogBytes = 16 * 1024 * 1024;
     private static readonly string[] Logs = ["erased-0", "erased-1"];
 
-    private readonly SemaphoreSlim _changing = new(1);
+    private readonly Turns _changing = new();
     private long _nextErasure = long.MinValue;
 
     /// <summary>The names of the files with values.</summary>
@@ -32,9 +30,9 @@ internal sealed class Shelf(IValueFiles files, string folder)
     public ValueFile Open(string name) => new(files.Open(folder, name));
 
     /// <summary>The folder's copy; null without a backup.</summary>
-    public Shelf? OpenBackup() => files is MirroredFiles mirrored ? new Shelf(mirrored.OpenBackup(folder), folder) : null;
+    public Shelf? OpenBackup() => files is MirroredFiles mirrored ? new Shelf(mirrored.OpenBackup(folder), folder, runtime) : null;
 
-    public DateTimeOffset WrittenAt(string name) => files.WrittenAt(folder, name);
+    public DateTimeOffset WrittenAt(string name) => files.StampOf(folder, name)?.WrittenAt ?? default;
 
     /// <summary>The ids that no file has, whatever their length.</summary>
     public List<Guid> Lacking(IEnumerable<Guid> ids) => [.. ids.GroupBy(PackName).SelectMany(pack =>
@@ -179,30 +177,16 @@ internal sealed class Shelf(IValueFiles files, string folder)
 
     private bool HasOwnFile(Guid id) => LengthOf(OwnName(id)) > 0;
 
-    private long LengthOf(string name)
-    {
-        using var file = files.Open(folder, name);
-        return file?.Length ?? 0;
-    }
+    private long LengthOf(string name) => files.StampOf(folder, name)?.Length ?? 0;
 
     private async Task ChangeAsync(Action change)
     {
-        await _changing.WaitAsync();
-        try
-        {
-            // An fsync must not hold a thread of the pool, which the host's replica needs.
-            await Task.Factory.StartNew(Run, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-        }
-        finally
-        {
-            _changing.Release();
-        }
-
-        void Run()
+        using var turn = await _changing.TakeAsync();
+        await runtime.RunBlocking(() =>
         {
             change();
             files.Flush(folder);
-        }
+        });
     }
 
     private void Remove(IReadOnlyCollection<Guid> ids)

@@ -78,7 +78,7 @@ internal sealed class Downloader(IValueNetwork network, MemberHosts hosts, TimeP
         public async Task<string?> ReceiveAsync(Stream response, List<ValueRow> rows)
         {
             string? problem = null;
-            var (buffered, isPresent) = (new BufferedStream(response, 64 * 1024), new byte[1]);
+            var (buffered, isPresent) = (response, new byte[1]);
             foreach (var row in rows)
             {
                 await buffered.ReadExactlyAsync(isPresent, deadline.Token);

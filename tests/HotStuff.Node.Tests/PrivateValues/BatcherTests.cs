@@ -8,7 +8,7 @@ public sealed class BatcherTests
         using var begun = new SemaphoreSlim(0);
         using var leaving = new CancellationTokenSource();
         var gate = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var batcher = new Batcher<int>(async ids =>
+        var batcher = new Batcher<int>(HostRuntime.Default, async ids =>
         {
             begun.Release();
             await gate.Task;

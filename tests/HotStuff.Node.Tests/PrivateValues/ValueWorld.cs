@@ -38,11 +38,12 @@ internal sealed class ValueWorld : IAsyncDisposable
         await StopAsync(name);
         var own = new DiskFiles(PathOf(name));
         own.Prepare();
-        IValueFiles files = hasBackup ? new MirroredFiles(own, new DiskFiles(PathOf($"{name}-backup")), PathOf($"{name}-backup")) : own;
+        var backup = new BackupVolume(new(PathOf(""), PathOf("data"), PathOf(name), PathOf($"{name}-backup"), Chain: ""), PathOf($"{name}-backup"));
+        IValueFiles files = hasBackup ? new MirroredFiles(own, backup.Files, backup.Prepare) : own;
         var parts = name.Split('@');
         var hosts = new MemberHosts(
             () => parts is [_, var index] ? int.Parse(index, provider: null) : null, replica => Nodes.GetValueOrDefault(replica.Index), isSwitchedOff);
-        var holder = new Holder(new Restorable(Chain.As(parts[0]), this), files, network ?? new MemoryNetwork(), hosts, Time);
+        var holder = new Holder(new Restorable(Chain.As(parts[0]), this), files, network ?? new MemoryNetwork(), hosts, new ShiftedRuntime(Time));
         var member = new ValueMember(name, holder);
         _members.Add(member);
         member.Contact = await member.Synchronizer.ListenAsync(CancellationToken.None);
@@ -131,6 +132,11 @@ internal sealed class ValueWorld : IAsyncDisposable
 
         public ValueTask DisposeAsync() => inner.DisposeAsync();
     }
+}
+
+internal sealed class ShiftedRuntime(TimeProvider time) : HostRuntime
+{
+    public override TimeProvider Time => time;
 }
 
 internal sealed class ShiftedTime : TimeProvider

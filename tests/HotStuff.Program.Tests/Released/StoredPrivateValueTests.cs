@@ -46,7 +46,7 @@ public sealed class StoredPrivateValueTests : IAsyncLifetime
     {
         var files = new DiskFiles(Assert.Single(Directory.GetDirectories($"{NodeOf("alpha")}/{directory}")));
 
-        var shelf = files.Folders().Select(folder => new Shelf(files, folder)).Single(one => one.Names.Any());
+        var shelf = files.Folders().Select(folder => new Shelf(files, folder, HostRuntime.Default)).Single(one => one.Names.Any());
 
         Assert.Equal(File.ReadAllLines($"{_chain}/erased.expected").Select(Guid.Parse).Order(), shelf.ErasedIds().Distinct().Order());
         Assert.NotEqual(0, shelf.ReadHistory());

@@ -103,6 +103,12 @@ internal sealed class SimulatedProcess : HostRuntime
         }
     }
 
+    public override async Task RunBlocking(Action work)
+    {
+        await Delay(Dice.Between(TimeSpan.Zero, Machine.DiskDelay));
+        work();
+    }
+
     public override void Queue(IThreadPoolWorkItem work) => Soon(work.Execute);
 
     public override void ForEach(int count, Action<int> action)

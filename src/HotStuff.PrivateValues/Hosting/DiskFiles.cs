@@ -35,7 +35,8 @@ internal sealed class DiskFiles(string root) : IValueFiles
         }
     }
 
-    public DateTimeOffset WrittenAt(string folder, string name) => new(File.GetLastWriteTimeUtc(PathOf(folder, name)));
+    public FileStamp? StampOf(string folder, string name) =>
+        new FileInfo(PathOf(folder, name)) is { Exists: true } file ? new FileStamp(file.Length, file.LastWriteTimeUtc) : null;
 
     public IDraft CreateDraft() => new Draft(this, Path.Combine(CreateFolder(Drafts), $"{Guid.NewGuid():N}"));
 
@@ -79,8 +80,10 @@ internal sealed class DiskFiles(string root) : IValueFiles
 
         public Stream Stream => _file;
 
-        public void Commit(string folder, string name)
+        public void Commit(string folder, string name, DateTimeOffset? writtenAt = null)
         {
+            if (writtenAt is { } time)
+                File.SetLastWriteTimeUtc(_file.SafeFileHandle, time.UtcDateTime);
             DurableFile.Flush(_file.SafeFileHandle);
             _file.Dispose();
             File.Move(path, Path.Combine(files.CreateFolder(folder), name), overwrite: true);

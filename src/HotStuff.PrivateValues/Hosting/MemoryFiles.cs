@@ -14,7 +14,8 @@ internal sealed class MemoryFiles : IValueFiles
     public Stream? Open(string folder, string name) =>
         _files.TryGetValue((folder, name), out var file) ? new MemoryStream(file.Bytes, writable: false) : null;
 
-    public DateTimeOffset WrittenAt(string folder, string name) => _files.GetValueOrDefault((folder, name)).Time;
+    public FileStamp? StampOf(string folder, string name) =>
+        _files.TryGetValue((folder, name), out var file) ? new FileStamp(file.Bytes.Length, file.Time) : null;
 
     public IDraft CreateDraft() => new Draft(this);
 
@@ -39,7 +40,7 @@ internal sealed class MemoryFiles : IValueFiles
 
         public Stream Stream => _bytes;
 
-        public void Commit(string folder, string name) => files.Write(folder, name, _bytes.ToArray());
+        public void Commit(string folder, string name, DateTimeOffset? writtenAt = null) => files.Write(folder, name, _bytes.ToArray());
 
         public void Dispose() => _bytes.Dispose();
     }

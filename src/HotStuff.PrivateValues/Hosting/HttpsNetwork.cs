@@ -82,7 +82,7 @@ internal sealed class HttpsNetwork(Func<IPEndPoint> address, Func<Source, IReadO
         {
             var response = await ClientOf(holder).SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellation);
             if (response.StatusCode == HttpStatusCode.OK)
-                return await response.Content.ReadAsStreamAsync(cancellation);
+                return new BufferedStream(await response.Content.ReadAsStreamAsync(cancellation), 64 * 1024);
             response.Dispose();
             throw new TransferException($"at {place} responds with status {(int)response.StatusCode}");
         }
