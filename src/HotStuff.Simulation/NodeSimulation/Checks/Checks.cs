@@ -75,6 +75,21 @@ internal static class Checks
     /// </summary>
     public const string Bounded = nameof(Bounded);
 
+    /// <summary>Only the hosts of members that the rules have made readers get a private value, and only with a valid grant.</summary>
+    public const string OnlyReadersHold = nameof(OnlyReadersHold);
+
+    /// <summary>No honest host deletes a private value without a recorded erasure, unless the chain has not known it for 30 days.</summary>
+    public const string KeepsValues = nameof(KeepsValues);
+
+    /// <summary>An erasure reaches every honest disk, also a full one.</summary>
+    public const string ErasuresArrive = nameof(ErasuresArrive);
+
+    /// <summary>A private value with one honest holder soon reaches every honest reader. A reader reports any other as missing.</summary>
+    public const string ValuesArrive = nameof(ValuesArrive);
+
+    /// <summary>No member's private values delay another member's requests, or use its storage quota.</summary>
+    public const string OwnCosts = nameof(OwnCosts);
+
     /// <summary>The service's own invariant holds, and its state machine does not throw.</summary>
     public const string Invariant = nameof(Invariant);
 

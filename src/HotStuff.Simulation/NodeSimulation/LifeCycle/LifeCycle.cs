@@ -113,7 +113,10 @@ internal sealed class LifeCycle(NodeWorld world, PlannedFault fault, Dice dice)
     {
         var keys = Owners.NewKeys(new ReplicaId(world.Nodes.Count));
         var staying = Current.Validators.Where(validator => validator.Replica != replaced?.Id);
-        var draft = NextEpoch.Draft(Current, [.. staying, Operator.Describe(keys)]);
+        var owners = replaced is null || world.Plan.Values is null
+            ? null
+            : new Configuration.OwnerChanges { Replacements = [(replaced.Id, keys.Replica)] };
+        var draft = NextEpoch.DraftWithObservers(Current, observers: null, [.. staying, Operator.Describe(keys)], owners: owners);
         var joining = world.AddNode(keys, draft);
         // A pending draft with all approvals would keep out those of a hostile member, and so hide their effects.
         if (world.Member is null && joining.Machine.Dice.Chance(250))

@@ -64,6 +64,8 @@ internal sealed class Operator
 
     public static ReplicaAddress AddressOf(int replica) => new($"10.0.0.{replica + 1}", new ReplicaPorts(7000, 7100, 7200, 7300, 7400));
 
+    public static ClientKey KeyOf(byte[] secret) => new(Signatures.Ed25519Keys.Import(secret));
+
     public void Found()
     {
         foreach (var keys in _founders)
@@ -132,8 +134,6 @@ internal sealed class Operator
     private IEnumerable<string> WarningsOf(NextEpoch draft) => EpochWarnings.Of(Current.Terms, draft.Configuration.Terms, OwnerNames.None);
 
     private static ClientKey NewClientKey(SimulatedProcess process) => KeyOf(process.RandomBytes(32));
-
-    private static ClientKey KeyOf(byte[] secret) => new(Signatures.Ed25519Keys.Import(secret));
 
     private ClientCredentials Grant(SimulatedProcess client, ClientKey authority, GrantTerms terms)
     {

@@ -72,7 +72,7 @@ internal abstract class Workload(NodeWorld world)
     }
 
     /// <summary>Kills the clients in the middle of their requests, and checks what they have seen, before that history is lost.</summary>
-    public void Interrupt()
+    public virtual void Interrupt()
     {
         _processes.ForEach(process => process.Kill());
         _writer = null;

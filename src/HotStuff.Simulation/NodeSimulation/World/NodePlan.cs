@@ -4,7 +4,14 @@ using HotStuff.Storage;
 namespace HotStuff.NodeSimulation;
 
 /// <summary>A fault of a run. It draws its details from <paramref name="Seed"/> when it begins.</summary>
-internal sealed record PlannedFault(string Kind, TimeSpan From, TimeSpan Duration, ulong Seed);
+internal sealed record PlannedFault(string Kind, TimeSpan From, TimeSpan Duration, ulong Seed)
+{
+    public static PlannedFault Draw(Dice dice, string kind, TimeSpan healed)
+    {
+        var from = dice.Between(TimeSpan.Zero, healed * 0.9);
+        return new PlannedFault(kind, from, dice.Between(TimeSpan.Zero, healed - from), dice.Next());
+    }
+}
 
 /// <summary>An owner that a user's test has named, and the secret of its authority key.</summary>
 internal sealed record NamedAuthority(string Name, byte[] Secret);
@@ -69,6 +76,9 @@ internal sealed record NodePlan
 
     /// <summary>If set, it describes the uplinks and the clients, and nodes have the default limits.</summary>
     public NarrowPlan? Narrow { get; init; }
+
+    /// <summary>If set, the members have hosts of private values.</summary>
+    public ValuePlan? Values { get; init; }
 
     public required int Clients { get; init; }
 
@@ -186,11 +196,12 @@ internal sealed record NodePlan
             LostEpochs = dice.Between(1, 2),
         };
         plan = NarrowPlan.Draw(dice, spec, plan);
-        return plan with
+        plan = plan with
         {
             ActivatesEarly = NodeFaults.Names.All(spec.Faults.Contains) && dice.Chance(250),
             Latecomer = dice.Pick(Enum.GetValues<Latecomer>()),
         };
+        return ValuePlan.Draw(dice, spec, plan);
     }
 
     public NodeSettings SettingsOf(ReplicaId replica) => Narrow is not null ? SimulatedDefaults : SimulatedDefaults with
@@ -233,10 +244,7 @@ internal sealed record NodePlan
             if (kind is NodeFaults.LifeCycle or NodeFaults.Disaster or NodeFaults.Salvage && kinds.Length > 2 && dice.Chance(400))
                 continue;
             for (var times = NodeFaults.MayRepeat(kind) ? dice.Between(1, 3) : 1; times > 0; times--)
-            {
-                var from = dice.Between(TimeSpan.Zero, healed * 0.9);
-                faults.Add(new PlannedFault(kind, from, dice.Between(TimeSpan.Zero, healed - from), dice.Next()));
-            }
+                faults.Add(PlannedFault.Draw(dice, kind, healed));
         }
 
         // A hostile member has most of its chances when the chain changes.

@@ -3,8 +3,8 @@ namespace HotStuff.NodeSimulation;
 /// <summary>What all seeds of a search have in common. The seed decides the rest.</summary>
 internal sealed record NodeSpec
 {
-    /// <summary>The default <see cref="Faults"/>, and narrow links, which replace a seed's whole plan and so suit no scenario.</summary>
-    public static IReadOnlyList<string> AllFaults { get; } = [.. NodeFaults.Names, NarrowPlan.Fault];
+    /// <summary>The default <see cref="Faults"/>, and those that replace a seed's whole plan and so suit no scenario.</summary>
+    public static IReadOnlyList<string> AllFaults { get; } = [.. NodeFaults.Names, NarrowPlan.Fault, ValuePlan.Fault];
 
     /// <summary>The protocol variant; null lets the seed choose.</summary>
     public string? Protocol { get; init; }

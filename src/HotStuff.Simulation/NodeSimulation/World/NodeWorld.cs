@@ -44,6 +44,7 @@ internal sealed class NodeWorld
         Workload = spec.NewWorkload is { } create ? create(this)
             : spec.Service is { } service ? new UserWorkload(this, service)
             : Plan.Narrow is { } narrow ? new NarrowWorkload(this, narrow)
+            : Plan.Values is { } values ? new ValueWorkload(this, values)
             : Plan.IsTyped ? new LedgerWorkload(this)
             : Plan.IsEventStore ? new EventWorkload(this)
             : new KeyValueWorkload(this);

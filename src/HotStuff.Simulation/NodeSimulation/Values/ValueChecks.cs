@@ -1,0 +1,140 @@
+using HotStuff.PrivateValues;
+using HotStuff.StateMachine;
+
+namespace HotStuff.NodeSimulation;
+
+/// <summary>Holds the hosts' disks against what the rules have decided in a reference execution of the chain.</summary>
+internal sealed class ValueChecks(NodeWorld world, IReadOnlyList<SimulatedHost> hosts, IReadOnlyList<Secret> secrets)
+{
+    // A host needs a few dozen. The rules are asked twice for most reads.
+    private const int MaxRequestsPerSecond = 600;
+
+    // What a member's contacts take.
+    private const int ContactBytes = 256;
+
+    // All decisions that any history has had.
+    private readonly HashSet<(Guid Value, string Member, Decision Decision)> _ever = [];
+    private readonly Dictionary<(string Member, long Second), int> _requests = [];
+    private Dictionary<(Guid Value, string Member), Decision> _decisions = [];
+    private (Registry Rules, ReplicatedState State)? _reference;
+
+    /// <summary>Whether the clocks have jumped beyond the time for which unused and unknown values are kept.</summary>
+    public bool IsMonthLater { get; set; }
+
+    public int Format => Rules.State.Clock.Format;
+
+    private DateTimeOffset Now => VirtualClock.Start + world.Agenda.Now + world.Network.Jump;
+
+    private IEnumerable<(SimulatedHost Host, Secret Secret)> Copies =>
+        from host in hosts where !host.IsHostile from secret in secrets where secret.Value is not null select (host, secret);
+
+    private Registry Rules
+    {
+        get
+        {
+            CatchUp();
+            return _reference!.Value.Rules;
+        }
+    }
+
+    /// <summary>Executes the new blocks, or all of them after a restore.</summary>
+    public void CatchUp()
+    {
+        if (_reference is not var (rules, state) || (state.Last is { } last && world.Chain.Find(last.Height)?.Id != last.Id))
+        {
+            (_decisions, rules) = ([], new Registry());
+            _reference = (rules, state = world.Chain.Replay(rules).First());
+        }
+
+        while (world.Chain.Find(state.Height.Next) is { } block)
+        {
+            state.Execute(block);
+            if (block.IsEmpty)
+                continue;
+            _decisions = rules.ReadDecisions();
+            _ever.UnionWith(_decisions.Select(row => (row.Key.Value, row.Key.Member, row.Value)));
+            if (world.Genesis.Limits.TypedFormat >= 6)
+                CheckCosts(rules);
+        }
+    }
+
+    /// <summary>Counts a request that one replica has served.</summary>
+    public void Asked(ClientGrant grant)
+    {
+        var key = (grant.Owner, (long)world.Agenda.Now.TotalSeconds);
+        if ((_requests[key] = _requests.GetValueOrDefault(key) + 1) > MaxRequestsPerSecond)
+            world.Fail(Checks.OwnCosts, $"the host of {grant.OwnerName} has sent more than {MaxRequestsPerSecond} requests in a second");
+    }
+
+    /// <summary>Checks one change of a file.</summary>
+    public void Changed(SimulatedHost host, bool isBackup, byte[]? before, byte[]? after)
+    {
+        CatchUp();
+        var (had, has, member) = (SecretsIn(before), SecretsIn(after), host.Member.Id);
+        foreach (var (id, secret) in has.Except(had).Where(one => one.Secret.Sender.Id != member))
+        {
+            world.Count("values delivered");
+            // Before typed format 6, the sender alone names the readers.
+            if (!_ever.Contains((id, member, Decision.Reads)) && (secret.FollowsRows || !secret.Readers.Contains(member)))
+                world.Fail(Checks.OnlyReadersHold, $"{host.Name} has got {secret}");
+        }
+
+        foreach (var (id, secret) in had.Except(has).Where(one => !host.IsHostile && one.Id == one.Secret.Value?.Id))
+        {
+            world.Count("values deleted");
+            var isElsewhere = isBackup ? host.Has(secret) : hosts.Any(one => one != host && one.Member.Id == member && one.Has(secret));
+            var isUnwanted = IsMonthLater && _decisions.GetValueOrDefault((id, member), Decision.Erased) != Decision.Reads;
+            if (!MayBeErased(secret, member) && !isUnwanted && !(isElsewhere && (isBackup || host.Running!.Holder.Role == HostRole.Leaving)))
+                world.Fail(Checks.KeepsValues, $"{host.Name} has deleted {secret}, which nobody has erased");
+        }
+    }
+
+    /// <summary>Names an erased value that is still on an honest disk.</summary>
+    public string? FindLeftover()
+    {
+        CatchUp();
+        return Copies.Where(copy => MustBeGone(copy.Secret, copy.Host.Member.Id) && copy.Host.HasTraceOf(copy.Secret))
+            .Select(copy => $"{copy.Host.Name} still has {copy.Secret}").FirstOrDefault();
+    }
+
+    /// <summary>Names a value that an honest reader lacks, although an honest host has it.</summary>
+    public string? FindUndelivered() => Wanted().Where(copy => !copy.Host.Has(copy.Secret))
+        .Where(copy => hosts.Any(other => !other.IsHostile && other.Has(copy.Secret)))
+        .Select(copy => $"{copy.Host.Name} lacks {copy.Secret}").FirstOrDefault();
+
+    /// <summary>The copies that the active hosts should have.</summary>
+    public List<(SimulatedHost Host, Secret Secret)> Wanted()
+    {
+        CatchUp();
+        return
+        [
+            .. Copies.Where(copy => copy.Host.Running?.Holder.Role is null or HostRole.Active
+                && _decisions.GetValueOrDefault((copy.Secret.Value!.Id, copy.Host.Member.Id), Decision.Erased) == Decision.Reads
+                && !MayBeErased(copy.Secret, copy.Host.Member.Id)),
+        ];
+    }
+
+    private bool MayBeErased(Secret secret, string member) =>
+        _ever.Contains((secret.Value!.Id, member, Decision.Erased)) || secret.MayBeErasedAt.Contains(member) || secret.EraseAt <= Now;
+
+    private bool MustBeGone(Secret secret, string member) => secret.ErasedAt.Contains(member) || secret.EraseAt <= Now
+        || (_decisions.TryGetValue((secret.Value!.Id, member), out var decision) ? decision == Decision.Erased : IsMonthLater);
+
+    private void CheckCosts(Registry rules)
+    {
+        // Every request waits for the timers that are due, and the rules set none.
+        if (rules.Due.NextTimer != Typed.Clock.Never)
+            world.Fail(Checks.OwnCosts, "a private value has set a timer");
+        var gamma = world.Genesis.Limits.Owners.Named("gamma")!.Id;
+        if (rules.State.Store.Ledger?.Usage().Find(usage => usage.Owner == gamma) is { Bytes: > ContactBytes and var bytes })
+            world.Fail(Checks.OwnCosts, $"gamma has shared nothing, and pays for {bytes} bytes");
+    }
+
+    private List<(Guid Id, Secret Secret)> SecretsIn(byte[]? bytes)
+    {
+        using var file = new ValueFile(bytes is null ? null : new MemoryStream(bytes));
+        return [.. file.Entries.Select(entry => (entry.Id, Find((int)file.SeekTo(entry.Id).Position + Commitment.SaltBytes)))];
+
+        Secret Find(int start) => secrets.First(secret => bytes.AsSpan(start).StartsWith(secret.Marker));
+    }
+}
