@@ -88,6 +88,9 @@ public sealed record NodeStatus
     /// <summary>The replicas whose hosts hold their members' private values, as far as this replica's host knows.</summary>
     internal ImmutableArray<ReplicaId> ValueHolders { get; init; } = [];
 
+    /// <summary>The fingerprint of the host of private values in the replica's process, as 64 lowercase hex digits; or null.</summary>
+    internal string? ValueHost { get; init; }
+
     /// <summary>What the replica's clock showed when it answered.</summary>
     internal DateTimeOffset? Clock { get; init; }
 

@@ -28,6 +28,12 @@ internal sealed class NodeCounters
     /// <inheritdoc cref="Client.NodeStatus.ValueHolders"/>
     internal IReadOnlyList<ReplicaId> ValueHolders { get; set; } = [];
 
+    /// <inheritdoc cref="Client.NodeStatus.ValueHost"/>
+    internal string? ValueHost { get; set; }
+
+    /// <summary>Null on a node without private values.</summary>
+    internal ValueReport? Values { get; set; }
+
     internal PeerActivity Peers { get; } = new();
 
     /// <summary>How often the state has differed from a certified checkpoint.</summary>

@@ -123,6 +123,7 @@ internal sealed class StatusReporter(
             DivergedAt = actors.Checksums.DivergedAt,
             Blocks = actors.Counters.BlocksCommitted,
             ValueHolders = [.. actors.Counters.ValueHolders],
+            ValueHost = actors.Counters.ValueHost,
             Version = ProgramVersion.Text,
             RulesVersion = opened.Epochs.LatestVersion,
             PendingEpoch = inquiry.Asker is ClientConnection { WantsPendingEpoch: true } ? known.NextAsJson : null,

@@ -128,6 +128,7 @@ internal static class WireValues
         DivergedAt = (ulong)(status.DivergedAt?.Number ?? 0),
         SlowValidators = { status.SlowValidators.Select(member => (uint)member.Index) },
         ValueHolders = { status.ValueHolders.Select(holder => (uint)holder.Index) },
+        ValueHost = UnsafeByteOperations.UnsafeWrap(Convert.FromHexString(status.ValueHost ?? "")),
         ClockMs = (ulong)(status.Clock?.ToUnixTimeMilliseconds() ?? 0),
         CpuUserSeconds = status.Resources.CpuUserSeconds,
         RssPeakBytes = (ulong)status.Resources.RssPeakBytes,
@@ -190,6 +191,7 @@ internal static class WireValues
         DivergedAt = reply.DivergedAt == 0 ? null : Height(reply.DivergedAt),
         SlowValidators = reply.SlowValidators.Count == 0 ? [] : [.. reply.SlowValidators.Take(Committee.MaxSize).Select(Replica)],
         ValueHolders = reply.ValueHolders.Count == 0 ? [] : [.. reply.ValueHolders.Take(NodeStatus.MaxValueHolders).Select(Replica)],
+        ValueHost = Digest(reply.ValueHost)?.ToString(),
         Clock = reply.ClockMs == 0
             ? null
             : DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(Number(reply.ClockMs), DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())),

@@ -93,7 +93,7 @@ namespace HotStuff.ClientProtocol {
             "KAwSDwoHc2Vzc2lvbhgGIAEoDBISCgpoaXN0b3J5X2lkGAcgASgMImwKDVN0",
             "YXR1c1JlcXVlc3QSCgoCaWQYASABKAQSFgoOaW5jbHVkZV9kaWdlc3QYAiAB",
             "KAgSGAoQaW5jbHVkZV9ldmlkZW5jZRgDIAEoCBIdChVpbmNsdWRlX3BlbmRp",
-            "bmdfZXBvY2gYCiABKAgi6QkKC1N0YXR1c1JlcGx5EgoKAmlkGAEgASgEEgwK",
+            "bmdfZXBvY2gYCiABKAgi/QkKC1N0YXR1c1JlcGx5EgoKAmlkGAEgASgEEgwK",
             "BHZpZXcYAiABKAQSDgoGbGVhZGVyGAMgASgNEhgKEGNvbW1pdHRlZF9oZWln",
             "aHQYBCABKAQSFwoPZXhlY3V0ZWRfaGVpZ2h0GAUgASgEEhMKC2xvY2tlZF92",
             "aWV3GAYgASgEEhQKDGhpZ2hfcWNfdmlldxgHIAEoBBIUCgxwZWVyc19wcm92",
@@ -121,22 +121,23 @@ namespace HotStuff.ClientProtocol {
             "Z19uYW1lGEcgASgJEhMKC2h1bmdfbWVtYmVyGEggASgJEhMKC2h1bmdfaGVp",
             "Z2h0GEkgASgEEjAKCGZpbmRpbmdzGEogAygLMh4uaG90c3R1ZmYuY2xpZW50",
             "LlN0YXR1c0ZpbmRpbmcSFAoMZXF1aXZvY2F0b3JzGEsgAygNEhUKDXZhbHVl",
-            "X2hvbGRlcnMYWiADKA0iWQoNU3RhdHVzRmluZGluZxIMCgRjb2RlGAEgASgN",
-            "EhIKBXZhbHVlGAIgASgSSACIAQESEgoFbGltaXQYAyABKBJIAYgBAUIICgZf",
-            "dmFsdWVCCAoGX2xpbWl0IhsKCkVwb2NoQmVnYW4SDQoFZXBvY2gYASABKAQi",
-            "IQoQSGFuZG92ZXJzUmVxdWVzdBINCgVzaW5jZRgBIAEoBCIcCglIYW5kb3Zl",
-            "cnMSDwoHZW5jb2RlZBgBIAMoDCI+CgxQcm9wb3NlRXBvY2gSCgoCaWQYASAB",
-            "KAQSDgoGY2hhbmdlGAIgASgMEhIKCndpdGhkcmF3YWwYAyABKAwiPwoNRXBv",
-            "Y2hQcm9wb3NlZBIKCgJpZBgBIAEoBBIPCgdwcm9ibGVtGAIgASgJEhEKCW9i",
-            "c3RhY2xlcxgDIAEoDSItCg5BZGRyZXNzTm90aWNlcxIKCgJpZBgBIAEoBBIP",
-            "CgdlbmNvZGVkGAIgAygMIv0BCg1CYWNrdXBSZXF1ZXN0EjEKBGtpbmQYASAB",
-            "KA4yIy5ob3RzdHVmZi5jbGllbnQuQmFja3VwUmVxdWVzdC5LaW5kEg8KB3N1",
-            "YmplY3QYAiABKAwSDgoGbnVtYmVyGAMgASgEEhAKCGFyZ3VtZW50GAQgASgM",
-            "IoUBCgRLaW5kEg0KCUNIQUxMRU5HRRAAEhAKDEFVVEhFTlRJQ0FURRABEg4K",
-            "CkNIRUNLUE9JTlQQAhIMCghNQU5JRkVTVBADEgkKBUNIVU5LEAQSCQoFUEFH",
-            "RVMQBRIKCgZCTE9DS1MQBhINCglDT01QTEVURUQQBxINCglDSEVDS1NVTVMQ",
-            "CCIvCgtCYWNrdXBSZXBseRINCgVwYXJ0cxgBIAMoDBIRCglpc19kZW5pZWQY",
-            "AiABKAhCGqoCF0hvdFN0dWZmLkNsaWVudFByb3RvY29sYgZwcm90bzM="));
+            "X2hvbGRlcnMYWiADKA0SEgoKdmFsdWVfaG9zdBhbIAEoDCJZCg1TdGF0dXNG",
+            "aW5kaW5nEgwKBGNvZGUYASABKA0SEgoFdmFsdWUYAiABKBJIAIgBARISCgVs",
+            "aW1pdBgDIAEoEkgBiAEBQggKBl92YWx1ZUIICgZfbGltaXQiGwoKRXBvY2hC",
+            "ZWdhbhINCgVlcG9jaBgBIAEoBCIhChBIYW5kb3ZlcnNSZXF1ZXN0Eg0KBXNp",
+            "bmNlGAEgASgEIhwKCUhhbmRvdmVycxIPCgdlbmNvZGVkGAEgAygMIj4KDFBy",
+            "b3Bvc2VFcG9jaBIKCgJpZBgBIAEoBBIOCgZjaGFuZ2UYAiABKAwSEgoKd2l0",
+            "aGRyYXdhbBgDIAEoDCI/Cg1FcG9jaFByb3Bvc2VkEgoKAmlkGAEgASgEEg8K",
+            "B3Byb2JsZW0YAiABKAkSEQoJb2JzdGFjbGVzGAMgASgNIi0KDkFkZHJlc3NO",
+            "b3RpY2VzEgoKAmlkGAEgASgEEg8KB2VuY29kZWQYAiADKAwi/QEKDUJhY2t1",
+            "cFJlcXVlc3QSMQoEa2luZBgBIAEoDjIjLmhvdHN0dWZmLmNsaWVudC5CYWNr",
+            "dXBSZXF1ZXN0LktpbmQSDwoHc3ViamVjdBgCIAEoDBIOCgZudW1iZXIYAyAB",
+            "KAQSEAoIYXJndW1lbnQYBCABKAwihQEKBEtpbmQSDQoJQ0hBTExFTkdFEAAS",
+            "EAoMQVVUSEVOVElDQVRFEAESDgoKQ0hFQ0tQT0lOVBACEgwKCE1BTklGRVNU",
+            "EAMSCQoFQ0hVTksQBBIJCgVQQUdFUxAFEgoKBkJMT0NLUxAGEg0KCUNPTVBM",
+            "RVRFRBAHEg0KCUNIRUNLU1VNUxAIIi8KC0JhY2t1cFJlcGx5Eg0KBXBhcnRz",
+            "GAEgAygMEhEKCWlzX2RlbmllZBgCIAEoCEIaqgIXSG90U3R1ZmYuQ2xpZW50",
+            "UHJvdG9jb2xiBnByb3RvMw=="));
       descriptor = pbr::FileDescriptor.FromGeneratedCode(descriptorData,
           new pbr::FileDescriptor[] { },
           new pbr::GeneratedClrTypeInfo(null, null, new pbr::GeneratedClrTypeInfo[] {
@@ -164,7 +165,7 @@ namespace HotStuff.ClientProtocol {
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Push), global::HotStuff.ClientProtocol.Push.Parser, new[]{ "Id", "Page" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.PushedPage), global::HotStuff.ClientProtocol.PushedPage.Parser, new[]{ "Epoch", "Topic", "After", "Height", "Page", "Session", "HistoryId" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusRequest), global::HotStuff.ClientProtocol.StatusRequest.Parser, new[]{ "Id", "IncludeDigest", "IncludeEvidence", "IncludePendingEpoch" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusReply), global::HotStuff.ClientProtocol.StatusReply.Parser, new[]{ "Id", "View", "Leader", "CommittedHeight", "ExecutedHeight", "LockedView", "HighQcView", "PeersProven", "PendingCommands", "Timeouts", "Blocks", "CommandsExecuted", "Duplicates", "StateDigest", "Version", "UptimeMs", "CpuSeconds", "RssBytes", "OpsMembers", "CheckpointHeight", "OldestHeight", "BlocksFetched", "SnapshotsFetched", "EvidenceCount", "Evidence", "DivergedAt", "CpuUserSeconds", "RssPeakBytes", "GcPauseUs", "GcCount", "AllocatedBytes", "PeerBytesSent", "PeerBytesReceived", "ClientBytesSent", "ClientBytesReceived", "Flushes", "RulesVersion", "PendingEpoch", "DroppedDraft", "LatestTypedFormat", "Epoch", "OnlyFollows", "Floor", "HighestCertified", "Remembering", "Stopping", "Condition", "SlowValidators", "ClockMs", "HungKind", "HungName", "HungMember", "HungHeight", "Findings", "Equivocators", "ValueHolders" }, null, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusReply), global::HotStuff.ClientProtocol.StatusReply.Parser, new[]{ "Id", "View", "Leader", "CommittedHeight", "ExecutedHeight", "LockedView", "HighQcView", "PeersProven", "PendingCommands", "Timeouts", "Blocks", "CommandsExecuted", "Duplicates", "StateDigest", "Version", "UptimeMs", "CpuSeconds", "RssBytes", "OpsMembers", "CheckpointHeight", "OldestHeight", "BlocksFetched", "SnapshotsFetched", "EvidenceCount", "Evidence", "DivergedAt", "CpuUserSeconds", "RssPeakBytes", "GcPauseUs", "GcCount", "AllocatedBytes", "PeerBytesSent", "PeerBytesReceived", "ClientBytesSent", "ClientBytesReceived", "Flushes", "RulesVersion", "PendingEpoch", "DroppedDraft", "LatestTypedFormat", "Epoch", "OnlyFollows", "Floor", "HighestCertified", "Remembering", "Stopping", "Condition", "SlowValidators", "ClockMs", "HungKind", "HungName", "HungMember", "HungHeight", "Findings", "Equivocators", "ValueHolders", "ValueHost" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.StatusFinding), global::HotStuff.ClientProtocol.StatusFinding.Parser, new[]{ "Code", "Value", "Limit" }, new[]{ "Value", "Limit" }, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.EpochBegan), global::HotStuff.ClientProtocol.EpochBegan.Parser, new[]{ "Epoch" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.HandoversRequest), global::HotStuff.ClientProtocol.HandoversRequest.Parser, new[]{ "Since" }, null, null, null, null),
@@ -8584,6 +8585,7 @@ namespace HotStuff.ClientProtocol {
       findings_ = other.findings_.Clone();
       equivocators_ = other.equivocators_.Clone();
       valueHolders_ = other.valueHolders_.Clone();
+      valueHost_ = other.valueHost_;
       _unknownFields = pb::UnknownFieldSet.Clone(other._unknownFields);
     }
 
@@ -9329,6 +9331,21 @@ namespace HotStuff.ClientProtocol {
       get { return valueHolders_; }
     }
 
+    /// <summary>Field number for the "value_host" field.</summary>
+    public const int ValueHostFieldNumber = 91;
+    private pb::ByteString valueHost_ = pb::ByteString.Empty;
+    /// <summary>
+    /// 32 bytes: the fingerprint of the host of private values in the replica's process; empty if there is none
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public pb::ByteString ValueHost {
+      get { return valueHost_; }
+      set {
+        valueHost_ = pb::ProtoPreconditions.CheckNotNull(value, "value");
+      }
+    }
+
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public override bool Equals(object other) {
@@ -9400,6 +9417,7 @@ namespace HotStuff.ClientProtocol {
       if(!findings_.Equals(other.findings_)) return false;
       if(!equivocators_.Equals(other.equivocators_)) return false;
       if(!valueHolders_.Equals(other.valueHolders_)) return false;
+      if (ValueHost != other.ValueHost) return false;
       return Equals(_unknownFields, other._unknownFields);
     }
 
@@ -9463,6 +9481,7 @@ namespace HotStuff.ClientProtocol {
       hash ^= findings_.GetHashCode();
       hash ^= equivocators_.GetHashCode();
       hash ^= valueHolders_.GetHashCode();
+      if (ValueHost.Length != 0) hash ^= ValueHost.GetHashCode();
       if (_unknownFields != null) {
         hash ^= _unknownFields.GetHashCode();
       }
@@ -9690,6 +9709,10 @@ namespace HotStuff.ClientProtocol {
       findings_.WriteTo(output, _repeated_findings_codec);
       equivocators_.WriteTo(output, _repeated_equivocators_codec);
       valueHolders_.WriteTo(output, _repeated_valueHolders_codec);
+      if (ValueHost.Length != 0) {
+        output.WriteRawTag(218, 5);
+        output.WriteBytes(ValueHost);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(output);
       }
@@ -9909,6 +9932,10 @@ namespace HotStuff.ClientProtocol {
       findings_.WriteTo(ref output, _repeated_findings_codec);
       equivocators_.WriteTo(ref output, _repeated_equivocators_codec);
       valueHolders_.WriteTo(ref output, _repeated_valueHolders_codec);
+      if (ValueHost.Length != 0) {
+        output.WriteRawTag(218, 5);
+        output.WriteBytes(ValueHost);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(ref output);
       }
@@ -10077,6 +10104,9 @@ namespace HotStuff.ClientProtocol {
       size += findings_.CalculateSize(_repeated_findings_codec);
       size += equivocators_.CalculateSize(_repeated_equivocators_codec);
       size += valueHolders_.CalculateSize(_repeated_valueHolders_codec);
+      if (ValueHost.Length != 0) {
+        size += 2 + pb::CodedOutputStream.ComputeBytesSize(ValueHost);
+      }
       if (_unknownFields != null) {
         size += _unknownFields.CalculateSize();
       }
@@ -10247,6 +10277,9 @@ namespace HotStuff.ClientProtocol {
       findings_.Add(other.findings_);
       equivocators_.Add(other.equivocators_);
       valueHolders_.Add(other.valueHolders_);
+      if (other.ValueHost.Length != 0) {
+        ValueHost = other.ValueHost;
+      }
       _unknownFields = pb::UnknownFieldSet.MergeFrom(_unknownFields, other._unknownFields);
     }
 
@@ -10493,6 +10526,10 @@ namespace HotStuff.ClientProtocol {
             valueHolders_.AddEntriesFrom(input, _repeated_valueHolders_codec);
             break;
           }
+          case 730: {
+            ValueHost = input.ReadBytes();
+            break;
+          }
         }
       }
     #endif
@@ -10737,6 +10774,10 @@ namespace HotStuff.ClientProtocol {
           case 722:
           case 720: {
             valueHolders_.AddEntriesFrom(ref input, _repeated_valueHolders_codec);
+            break;
+          }
+          case 730: {
+            ValueHost = input.ReadBytes();
             break;
           }
         }
@@ -13041,4 +13082,4 @@ namespace HotStuff.ClientProtocol {
 }
 
 #endregion Designer generated code
-// 4b268cda40a1e21ad3f5ed905eafdb22570665b93a49662e667781e6b1fb1abf src/HotStuff.Client/ClientProtocol/proto/client.proto
+// 546eaa07236be127fda22474e8f6d8c719ecb2034a76f29cc2bd2ac90b68b8d1 src/HotStuff.Client/ClientProtocol/proto/client.proto
