@@ -4,7 +4,6 @@
 # Usage: tests/systemd.sh [deployment|restarts|upgrade]
 #
 # Needs Debian, root, a Release build, debootstrap, systemd-container, curl, openssl, iproute2, procps and jq.
-# "upgrade" also needs the ASP.NET Core 10 runtime, on which the last release runs.
 # After a failure, it keeps its files and logs.
 #
 #     CACHE=DIR      holds the Debian system that the first run downloads; by default ~/.cache/hotstuff/systemd
@@ -28,7 +27,6 @@ fail() { echo "$*" >&2 && exit 1; }
 
 # prepare_release FOLDER: the last release's manual and packages.
 prepare_release() {
-  dotnet --list-runtimes | grep 'AspNetCore.App 10\.' > /dev/null || fail 'install the ASP.NET Core 10 runtime beside .NET 11'
   check_out "$1"
   if [ -n "$RELEASED_PACKAGES" ]; then
     ln -s "$RELEASED_PACKAGES" "$1/packages"

@@ -13,7 +13,7 @@ public sealed record ProtocolLimits
     private const int WidestClientWindow = 1_000_000;
 
     /// <summary>The highest <see cref="TypedFormat"/> that this build supports. New chains have it.</summary>
-    public static int LatestTypedFormat => 5;
+    public static int LatestTypedFormat => 6;
 
     /// <summary>Commands per block, 1 to 1,000,000.</summary>
     public int MaxBlockCommands { get; init; } = 4_000;
@@ -83,6 +83,9 @@ public sealed record ProtocolLimits
 
     /// <summary>Snapshot chunk size: the block payload limit, at most 256 KiB.</summary>
     public int SnapshotChunkBytes => Math.Min(MaxBlockBytes, 256 * 1024);
+
+    /// <summary>The option of <c>epoch draft</c> that messages recommend to a chain with an old typed format.</summary>
+    internal static string LatestFormatOption => $"--typed-format {LatestTypedFormat}";
 
     /// <summary>The first chains: unsigned commands, full snapshots and typed format 1. Simulations add the formats they test.</summary>
     internal static ProtocolLimits Oldest { get; } =
@@ -187,7 +190,7 @@ public sealed record ProtocolLimits
         if (TypedFormat < 1 || TypedFormat > LatestTypedFormat)
             return $"typedFormat is {TypedFormat}; allowed: 1 to {LatestTypedFormat}";
         if (StateMachine is not null && !Format.MayNameStateMachine)
-            return $"typedFormat is {TypedFormat}, but a chain that names its state machine needs 3 or later: add --typed-format 5";
+            return $"typedFormat is {TypedFormat}, but a chain that names its state machine needs 3 or later: add {LatestFormatOption}";
         if (BatchDigests && !SignedCommands)
             return "block version 3 requires signed commands";
         return MaxCommandBytes + BatchOverhead + Varint.MaxSize > MaxBlockBytes

@@ -77,7 +77,7 @@ upgrade_owner() {
 
 adopt_new_terms() {
   step 'move to the formats of this build'
-  change_epoch --typed-format 5 --list-owners --machine settlement --response-quota 1GiB --state-machine-version 2
+  change_epoch --typed-format 6 --list-owners --machine settlement --response-quota 1GiB --state-machine-version 2
 }
 
 # The commands of full blocks are disseminated separately, which must work between the release and this build.

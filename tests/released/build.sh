@@ -1,23 +1,19 @@
 # shellcheck shell=bash
 # Builds the programs of the last release from the git history. The caller defines fail.
 
-# Version 0.6.0.
-release=34d047e4
-
-# The changelog's step for .NET 11, as a script for sed -E on a project file of the release.
-# shellcheck disable=SC2034
-retarget='s/net10\.0/net11.0/; /"Microsoft\.AspNetCore\./s/"10\.[0-9.]+"/"11.0.1"/; /"Akka\./s/"1\.5\.74"/"1.5.75"/'
+# Version 0.7.0.
+release=f1de73c0
 
 # check_out FOLDER
 check_out() {
   mkdir -p "$1"
   git archive "$release" | tar -x -C "$1" || fail "the history lacks the commit $release (git fetch --unshallow)"
-  # It asks for the .NET 10 SDK, and a later one builds it too.
+  # It may ask for an earlier SDK, and a later one builds it too.
   rm "$1/global.json"
 }
 
 # build_release PROJECT FOLDER SCRATCH: does nothing if FOLDER exists. To save time, leaves out the test tools and precompilation.
-# The program brings the release's own runtime, .NET 10, so that a chain that upgrades really mixes the two runtimes.
+# The program brings the release's own runtime, so that a chain that upgrades really mixes the runtimes if they differ.
 build_release() {
   local project=$1 folder=$2 source=$3/source-$release
   [ ! -d "$folder" ] || return 0

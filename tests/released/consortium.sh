@@ -34,13 +34,12 @@ install_programs() {
   build_release "samples/$sample" "$released/$release-${sample,}" "$files"
   ln -s "$released/$release-${sample,}" "$files/old"
 }
-# found_chain MACHINE
 found_chain() {
   local i signer=()
   for i in 0 1 2 3; do
     quietly "${tool[old]}" member create "${owners[i]}" --host 127.0.0.1 --base-port $((port + i)) --authority --out "$i"
   done
-  quietly "${tool[old]}" member assemble ./?/*.member.json --chain "${sample,}" --machine "$1" --snapshot-blocks 64 \
+  quietly "${tool[old]}" member assemble ./?/*.member.json --chain "${sample,}" --program "$files/old/$sample" --snapshot-blocks 64 \
     --storage-quota 64MiB --response-quota 64MiB
   for i in 0 1 2 3; do
     [ "$i" != 3 ] || signer=(--signers)

@@ -14,7 +14,7 @@ send() { open_lot "$1" $(($2 > 5 ? $2 - 5 : $2)) && open_lot "$1" "$2"; }
 
 move() {
   local i digest
-  quietly "${tool[new]}" epoch draft --genesis genesis.json --typed-format 5
+  quietly "${tool[new]}" epoch draft --genesis genesis.json --typed-format 6
   digest=$(grep -oE -m 1 '[0-9a-f]{64}' <(grep digest said))
   for i in 0 1 2; do
     quietly "${tool[new]}" epoch approve epoch-1.json --genesis genesis.json --key "$i/replica-$i.key" --digest "$digest"
@@ -27,7 +27,7 @@ ids_in() { jq -r --arg name "$1" 'select(.name == $name) | .rows[]?.row.id' audi
 
 install_programs samples/Auctions/bin/Release/net11.0
 cd "$files"
-found_chain typed
+found_chain
 for i in 0 1 2 3; do start "$i" old; done
 under_load replace_all new
 under_load move
@@ -42,4 +42,4 @@ cat said
 lots=$(jq -r .id responses-? | sort)
 [ "$(ids_in OpenLot)" = "$lots" ] || fail 'the archive has other lots than the owners have opened'
 [ "$(ids_in CloseLot)" = "$lots" ] || fail 'not every lot was closed exactly once'
-printf 'passed: the service of %s moved to typed format 5 during %d lots\n' "$release" "$(wc -l <<< "$lots")"
+printf 'passed: the service of %s moved to typed format 6 during %d lots\n' "$release" "$(wc -l <<< "$lots")"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds what users of the last release have written against this build's packages: its samples, the projects from its templates, and the
-# code blocks of its manual. Their only edits are steps from the changelog.
+# code blocks of its manual. None of them needs a step from the changelog.
 #
 # Usage: tests/released/programs.sh, after dotnet build -c Release. TEST_PACKAGES=DIR supplies the packages, whose version must be 0.0.N.
 set -euo pipefail
@@ -26,26 +26,6 @@ cat > "$files/nuget.config" << EOF
 </configuration>
 EOF
 export NUGET_PACKAGES=$files/unpacked
-
-# edit FILE SED_SCRIPT
-edit() {
-  local before
-  before=$(cat "$source/$1")
-  sed -i -E "$2" "$source/$1"
-  [ "$(cat "$source/$1")" != "$before" ] || fail "'$2' changes nothing in $1"
-}
-
-# Each comment quotes a row of CHANGELOG.md.
-follow_changelog() {
-  local project
-  # The packages and the tool need .NET 11.
-  for project in Directory.Build.props templates/HotStuff.Templates/{Service/Auctions{/Auctions,.Tests/Auctions.Tests},StateMachine/Counter}.csproj; do
-    edit "$project" "$retarget"
-  done
-  cp Directory.Packages.props "$source"
-  # A scheduled command must say who may send it.
-  edit samples/Auctions/AuctionHouse.cs 's/^public sealed record CloseLot/[ClientsMaySend] &/'
-}
 
 build_samples() {
   local sample
@@ -98,7 +78,6 @@ build_manual() {
 }
 
 check_out "$source"
-follow_changelog
 build_samples
 build_templates
 build_manual

@@ -125,9 +125,8 @@ found_unsigned_chain() {
   mv "$chain/moved.json" "$chain/genesis.json"
 }
 
-# The release names no history on its links, and its replicas order the salvage themselves.
 found_restored_chain() {
-  local genesis=(--genesis "$chain/genesis.json")
+  local genesis=(--genesis "$chain/genesis.json") salvage=$chain/salvage.json restored=()
   found_new_chain
   for i in 0 1 2 3; do start "$i" "$old"; done
   for i in 0 1 2 3; do wait_for "$i"; done
@@ -137,18 +136,13 @@ found_restored_chain() {
   for i in 0 1 2 3; do
     rm -r "$chain/data-$i"
     "$old" restore "$chain/last.backup" --data "$chain/data-$i" --lost-chain "${genesis[@]}" > /dev/null
-    start "$i" "$old"
+    restored+=("$(< "$chain/data-$i/restore.id")")
   done
-  local end=$((SECONDS + 60))
+  "$old" epoch salvage --backup "$chain/last.backup" "${restored[@]/#/--restored=}" "${genesis[@]}" --out "$salvage"
   for i in 0 1 2 3; do
-    until curl -s "http://127.0.0.1:$((port + 300 + i))/readyz" | grep -q salvage; do
-      [ "$SECONDS" -lt "$end" ] || fail "replica $i does not wait for a salvage"
-      sleep 0.1
-    done
+    "$old" epoch approve --yes "$salvage" --key "$chain/replica-$i.key" --restored "${restored[i]}" "${genesis[@]}" < /dev/null
   done
-  "$old" epoch salvage --backup "$chain/last.backup" "${genesis[@]}" --out "$chain/salvage.json"
-  activate "$old" "$chain/salvage.json"
-  for i in 0 1 2 3; do stop "$i"; done
+  for i in 0 1 2 3; do "$old" restore --salvage "$salvage" --data "$chain/data-$i" "${genesis[@]}"; done
 }
 
 # try new|unsigned|restored

@@ -30,7 +30,7 @@ check() {
   check_replicas
 }
 
-# The upgraded program keeps the released rules, as it must until all owners have upgraded. They are compiled again, as the changelog says.
+# The upgraded program keeps the released rules, as it must until all owners have upgraded.
 rebuild_released_rules() {
   local project=$files/samples/Settlement
   git archive "$release" samples/Settlement | tar -x -C "$files"
@@ -53,7 +53,7 @@ END
 install_programs "${SETTLEMENT:-samples/Settlement/bin/Release/net11.0}"
 rebuild_released_rules
 cd "$files"
-found_chain settlement
+found_chain
 for i in 0 1 2 3; do start "$i" old; done
 for i in 0 1 2 3; do eventually post "$i" /limits limit "{\"debtor\":\"$(id_of $((i + 3)))\",\"cents\":1000000000000}"; done
 under_load replace_all new

@@ -10,8 +10,8 @@ operate() { follow operate/operations.md "$@"; }
 other() { env -C "$1" "$work/root/usr/local/bin/hotstuff" "${@:2}" > "logs/$1-tool" 2>&1; }
 node_of() { if [ "$1" = alpha ]; then echo root/var/lib/hotstuff/node; else echo "$1/production/$1.example/node"; fi; }
 
-# call MEMBER PATH [OPTION...]: the template of the last release has no token.
-call() { curl -fsS -m 60 --oauth2-bearer "$(cat "$(node_of "$1")/api.token" 2> /dev/null)" "localhost:${web_ports[$1]}$2" "${@:3}"; }
+# call MEMBER PATH [OPTION...]
+call() { curl -fsS -m 60 --oauth2-bearer "$(cat "$(node_of "$1")/api.token")" "localhost:${web_ports[$1]}$2" "${@:3}"; }
 
 # follow PAGE TEXT [FOLDER]: runs the page's first block of commands that contains the text.
 follow() {
@@ -19,8 +19,6 @@ follow() {
   commands=$(awk -v text="$2" '/^ *```/ { if (code && index(block, text)) { print block; exit } code = /sh$/; block = ""; next }
     { block = block $0 "\n" }' "$manual/$1")
   [ -n "$commands" ] || fail "$manual/$1 has no commands with: $2"
-  # The manual of 0.6.0 says so for a service without a name.
-  commands=${commands/--machine shop/--machine typed}
   run "${commands/FINGERPRINT/${fingerprint:-}}" "${3:-}"
 }
 

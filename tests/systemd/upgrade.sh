@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# A consortium that the last release has deployed follows the changelog and docs/reference/compatibility.md: it upgrades, rolls back,
+# A consortium that the last release has deployed follows docs/reference/compatibility.md: it upgrades, rolls back,
 # upgrades again, and moves to the latest typed format. All members open lots meanwhile, and each lot must exist exactly once.
 # shellcheck source=/dev/null
 source "$repository/tests/systemd/consortium.sh"
@@ -38,17 +38,9 @@ check_chain() {
   check_services ActiveState=active NRestarts=0
 }
 
-# Each comment quotes a row of CHANGELOG.md.
-follow_changelog() {
+use_new_packages() {
   cp -r --no-preserve=mode packages/. root/home/user/shop/packages
   run "sed -i '/\"HotStuff\./s/\"$old\"/\"$new\"/' */*.csproj" shop
-  # The packages and the tool need .NET 11.
-  run "sed -i -E '$retarget' */*.csproj" shop
-  # A scheduled command must say who may send it.
-  run "sed -i 's/^public sealed record CloseLot/[ClientsMaySend] &/' Shop/AuctionHouse.cs" shop
-  # The service template requires a token.
-  run "sed -i -e '/^app.UseRefusals/i if (!app.Environment.IsDevelopment()) app.UseApiToken();' \
-    -e '/^app.MapHealthChecks/s/;/.AllowAnonymous();/' Shop/Program.cs" shop
 }
 
 move_to_latest_format() {
@@ -88,7 +80,7 @@ done
 check_chain "$old" "$old" "$old" "$old"
 
 step 'upgrade alpha'
-follow_changelog
+use_new_packages
 operate 'cp -aT' shop
 operate 'tool update' shop
 check_chain "$new" "$old" "$old" "$old"
@@ -105,10 +97,9 @@ back_up_and_drill
 check_chain "$new" "$new" "$new" "$new"
 
 step 'roll alpha back'
-run 'hotstuff restore job.backup.gz --save converted.backup --ignore-checksums'
 follow reference/compatibility.md 'allow-downgrade' shop
 wait_for_chain
-run 'hotstuff drill converted.backup --program /opt/shop/Shop'
+run 'hotstuff drill job.backup.gz --program /opt/shop/Shop'
 back_up_and_drill
 check_chain "$old" "$new" "$new" "$new"
 

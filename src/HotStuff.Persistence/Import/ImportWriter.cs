@@ -133,7 +133,9 @@ internal sealed class ImportWriter(ActorSystem system, string journalId, string 
         catch (StoreException rejection) when (rejection.Status == EventStatus.Malformed)
         {
             throw new InvalidOperationException(
-                "an import needs a chain of --typed-format 3 or later: run hotstuff epoch draft --typed-format 5", rejection);
+                "an import needs a chain of --typed-format 3 or later: "
+                + $"run hotstuff epoch draft --typed-format {Consensus.ProtocolLimits.LatestTypedFormat}",
+                rejection);
         }
         catch (OperationCanceledException silence) when (!cancellation.IsCancellationRequested)
         {

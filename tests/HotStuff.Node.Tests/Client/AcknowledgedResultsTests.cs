@@ -9,6 +9,7 @@ public sealed class AcknowledgedResultsTests
     private static readonly byte[] Command = new byte[1];
 
     [Theory]
+    [InlineData(6, 1)]
     [InlineData(5, 1)]
     [InlineData(4, 20)]
     public async Task From_format_5_replicas_keep_only_the_last_result_of_a_client_that_waits_for_each(int format, int kept)
@@ -25,7 +26,7 @@ public sealed class AcknowledgedResultsTests
     [Fact]
     public async Task A_result_that_has_not_reached_its_client_is_kept_while_later_commands_complete()
     {
-        await using var cluster = await FakeCluster.StartAsync(limits: ChainOptions.Default.Limits with { TypedFormat = 5 });
+        await using var cluster = await FakeCluster.StartAsync(limits: ChainOptions.Default.Limits);
         await using var client = await cluster.ConnectToAllAsync();
         var arrived = new TaskCompletionSource();
         cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, batch) =>

@@ -181,6 +181,7 @@ public class CommandTests
     [Theory]
     [InlineData(4, 8)]
     [InlineData(5, 7)]
+    [InlineData(6, 7)]
     public void From_typed_format_5_ids_begin_with_their_time(int format, int version)
     {
         var chain = new ClubChain(new Numbering(), format);

@@ -13,7 +13,7 @@ public sealed class FullBlockTests
     private readonly Blocks _chain;
 
     public FullBlockTests() =>
-        _chain = new(_rents, format: 5) { Owners = new(new ClientAuthorities([Alpha.Owner, Beta.Owner]), OwnerList.Empty) };
+        _chain = new(_rents) { Owners = new(new ClientAuthorities([Alpha.Owner, Beta.Owner]), OwnerList.Empty) };
 
     private int Rows => TableCopy.RowsOf(_rents).Count;
 
@@ -64,7 +64,7 @@ public sealed class FullBlockTests
         {
             Assert.Equal(Wait, _chain.Run(query));
             Assert.Equal(Wait, _chain.Ask(query));
-            Assert.False(((ITimedMachine)_rents).TryRead(new() { Version = 1, TypedFormat = 5 }, query, new System.Buffers.ArrayBufferWriter<byte>()));
+            Assert.False(((ITimedMachine)_rents).TryRead(new() { Version = 1, TypedFormat = _chain.Format }, query, new System.Buffers.ArrayBufferWriter<byte>()));
             Assert.True(_rents.Due.NeedsTick(DateTimeOffset.FromUnixTimeMilliseconds(_chain.Time), version: 1));
             rows.Add(Rows);
         }
@@ -95,7 +95,7 @@ public sealed class FullBlockTests
     public void A_replica_that_restores_a_snapshot_during_a_backlog_reaches_the_same_state()
     {
         var other = new Rents();
-        var restored = new Blocks(other, format: 5) { Owners = _chain.Owners };
+        var restored = new Blocks(other) { Owners = _chain.Owners };
         _chain.Send(new Plan(Count: 100, AfterMilliseconds: 1000, Repeats: 1));
 
         for (var block = 0; block < 10; block++)

@@ -30,7 +30,7 @@ public sealed class IncompleteRequestTests
     [InlineData("""{"tags":[null]}""", "$.tags[0] must not be null")]
     public void An_incomplete_request_is_refused_with_its_path(string json, string problem)
     {
-        var chain = new Blocks(new Orders(), format: 5);
+        var chain = new Blocks(new Orders());
 
         Assert.Equal(Envelope.Answer(AnswerKind.NotUnderstood, problem), chain.Send(nameof(Order), json)[1..]);
         Assert.Equal(
@@ -46,12 +46,12 @@ public sealed class IncompleteRequestTests
     [InlineData("""{"box":{"value":"a","items":[],"spare":null},"looseBox":{"items":[null]}}""")]
     [InlineData("""{"keyed":{"lines":[{"item1":1,"item2":null}],"notes":{"1":null}}}""")]
     public void What_the_types_allow_to_be_null_or_absent_is_accepted(string json) =>
-        Assert.Equal(AnswerKind.Answer, (AnswerKind)new Blocks(new Orders(), format: 5).Send(nameof(Order), json)[0]);
+        Assert.Equal(AnswerKind.Answer, (AnswerKind)new Blocks(new Orders()).Send(nameof(Order), json)[0]);
 
     [Fact]
     public void A_request_is_refused_if_it_is_too_deep_or_not_UTF8()
     {
-        var chain = new Blocks(new Library(), format: 5);
+        var chain = new Blocks(new Library());
 
         var deep = chain.Send(nameof(Keep), $$"""{"later":true,"document":{{new string('[', 64)}}{{new string(']', 64)}}}""");
         var latin = chain.Run(chain.CommandOf([.. Machines.Call(nameof(Keep), """{"later":true,"document":"K"""), 0xe4, .. "se\"}"u8]));

@@ -46,7 +46,7 @@ public sealed class LargeChangeTests
     [Fact]
     public void The_parts_of_a_hidden_change_reveal_neither_rows_nor_their_number()
     {
-        var chain = new Blocks(_shelves, format: 5);
+        var chain = new Blocks(_shelves);
         chain.Send(new Shelve(0, 30, 100_000, 'x'));
 
         Assert.All([0, 2, 99], index => Assert.Equal([0, 1], chain.Ask(new PartRequest(new(1, history: 0), index).Write(), Clerk)));
@@ -56,7 +56,7 @@ public sealed class LargeChangeTests
     [Fact]
     public void A_part_of_another_history_is_not_served()
     {
-        var chain = new Blocks(_shelves, format: 5);
+        var chain = new Blocks(_shelves);
         chain.Send(new Shelve(0, 30, 100_000));
 
         Assert.Equal([(byte)AnswerKind.OtherHistory], chain.Ask(new PartRequest(new(1, history: 1), 0).Write()));
@@ -65,7 +65,7 @@ public sealed class LargeChangeTests
     [Fact]
     public void A_filter_that_decides_by_rows_sees_those_of_a_large_change()
     {
-        var chain = new Blocks(new ByRows(), format: 5);
+        var chain = new Blocks(new ByRows());
         chain.Send(new Shelve(0, 30, 100_000));
 
         var page = chain.Ask(new PageRequest(0, 0, long.MaxValue).Write(), Clerk);
@@ -77,7 +77,7 @@ public sealed class LargeChangeTests
     public void A_replica_reads_the_parts_of_a_change_only_up_to_the_row_that_is_asked_for()
     {
         var machine = new ByRows();
-        new Blocks(machine, format: 5).Send(new Shelve(0, 100, 100_000));
+        new Blocks(machine).Send(new Shelve(0, 100, 100_000));
         var rows = Journal.Find(machine.State.Store, 1)!.Rows!;
         var before = GC.GetAllocatedBytesForCurrentThread();
 
@@ -92,7 +92,7 @@ public sealed class LargeChangeTests
     [Trait("Run", "long")]
     public void The_feed_counts_the_parts_and_drops_them_with_their_change()
     {
-        var chain = new Blocks(_shelves, format: 5);
+        var chain = new Blocks(_shelves);
 
         // An hour later, the extra room for a large change has gone.
         for (var change = 0; change < 12; change++)
@@ -109,7 +109,7 @@ public sealed class LargeChangeTests
     [Fact]
     public void Large_changes_in_quick_succession_get_extra_room_in_the_feed()
     {
-        var chain = new Blocks(_shelves, format: 5);
+        var chain = new Blocks(_shelves);
 
         for (var change = 0; change < 14; change++)
             chain.Next().Send(new Shelve(0, 1, 5_000_000));
@@ -120,7 +120,7 @@ public sealed class LargeChangeTests
     [Fact]
     public void An_export_has_the_rows_of_a_large_change()
     {
-        new Blocks(_shelves, format: 5).Send(new Shelve(0, 30, 100_000));
+        new Blocks(_shelves).Send(new Shelve(0, 30, 100_000));
 
         Assert.Equal(32, MachineViews.Of(_shelves).RowsOfChange(1)?.Count);
     }

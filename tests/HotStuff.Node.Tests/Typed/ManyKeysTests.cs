@@ -6,10 +6,12 @@ namespace HotStuff.Typed.Tests;
 /// <summary><see cref="TableIndex.Many"/> and filtered pages. <see cref="TableModelTests"/> compares both with a scan.</summary>
 public sealed class ManyKeysTests
 {
+    private static readonly int Latest = Consensus.ProtocolLimits.LatestTypedFormat;
+
     [Fact]
     public void A_capture_of_5000_serial_numbers_puts_only_its_207_events_into_the_feed()
     {
-        var chain = new ClubChain(new Events(), format: 5);
+        var chain = new ClubChain(new Events(), format: Latest);
         ImmutableArray<Event> events = [.. Enumerable.Range(0, 207).Select(id => new Event([.. SerialsOf(id)]))];
 
         chain.Send(new Capture(0, events));
@@ -28,6 +30,7 @@ public sealed class ManyKeysTests
     [InlineData(3)]
     [InlineData(4)]
     [InlineData(5)]
+    [InlineData(6)]
     public void A_new_version_indexes_old_rows_and_leaves_out_those_that_it_would_refuse(int format)
     {
         var chain = new ClubChain(new LaterEvents(), format);
@@ -58,9 +61,9 @@ public sealed class ManyKeysTests
     [Fact]
     public void A_block_of_a_new_version_counts_the_entries_of_small_rows_and_no_client_can_delay_it()
     {
-        var chain = new ClubChain(new LaterEvents(), format: 5);
+        var chain = new ClubChain(new LaterEvents(), format: Latest);
         chain.Send(new Capture(0, [.. Enumerable.Repeat(new Event(Numbered: 400), 8)]));
-        chain.Enter(version: 2, format: 5);
+        chain.Enter(version: 2, format: Latest);
 
         chain.Run(Envelope.Tick);
         Assert.Equal(2 * 400, chain.IndexEntries.Count);
@@ -74,7 +77,7 @@ public sealed class ManyKeysTests
     [Trait("Run", "long")]
     public void A_row_at_the_limit_of_keys_can_be_set_and_removed_and_one_beyond_it_is_a_caller_error()
     {
-        var chain = new ClubChain(new Events(), format: 5);
+        var chain = new ClubChain(new Events(), format: Latest);
 
         Assert.Equal("null", chain.Send(new Capture(0, [new(Numbered: 50_000)])));
         Assert.Equal("true", chain.Send(new Retract(0)));
@@ -88,7 +91,7 @@ public sealed class ManyKeysTests
     [Fact]
     public void Entries_count_against_the_storage_quota()
     {
-        var chain = new ClubChain(new Events(), format: 5, quota: 100_000);
+        var chain = new ClubChain(new Events(), format: Latest, quota: 100_000);
         Assert.Equal("null", chain.Send(new Capture(0, [new(Numbered: 700)])));
 
         Assert.StartsWith("Refused StorageQuotaExceeded", chain.Send(new Capture(1, [new(Numbered: 700)])), StringComparison.Ordinal);
@@ -99,7 +102,7 @@ public sealed class ManyKeysTests
     [Fact]
     public void An_operator_sees_a_row_under_each_of_its_keys_and_the_contract_names_the_kind_of_index()
     {
-        var chain = new ClubChain(new Events(), format: 5);
+        var chain = new ClubChain(new Events(), format: Latest);
         chain.Send(new Capture(0, [new(["c", "a"]), new(["b", "c"])]));
 
         var items = chain.State.Inspector.Machine.Rows(new RowSelection("events") { Index = "serial" }, new Paging(10)).Items;

@@ -34,7 +34,7 @@ public sealed class SafeDefaultTests
     [Fact]
     public void Commands_constructors_migrations_and_queries_run_in_the_invariant_culture()
     {
-        var chain = new Blocks(new Prices(), format: 5);
+        var chain = new Blocks(new Prices());
 
         var texts = Blocks.InGermany(() =>
         {

@@ -17,7 +17,7 @@ public sealed class DefaultChainTests : IDisposable
             SignedCommands = true,
             BatchDigests = true,
             PagedCheckpoints = true,
-            TypedFormat = 5,
+            TypedFormat = 6,
             MaxCommandBytes = 256 * 1024,
             ResponseQuota = 64L << 30,
         },
@@ -176,7 +176,7 @@ public sealed class DefaultChainTests : IDisposable
 
     [Fact]
     public void The_library_creates_no_chain_in_an_old_format() => Assert.All<ProtocolLimits>(
-        [ProtocolLimits.Oldest, new() { BatchDigests = false }, new() { TypedFormat = 4 }],
+        [ProtocolLimits.Oldest, new() { BatchDigests = false }, new() { TypedFormat = 5 }],
         limits => Assert.Contains(
             "old format",
             Assert.Throws<ConfigurationProblemException>(() => KeyGenerator.Create("test", 4, new() { Limits = limits })).Message,

@@ -58,7 +58,11 @@ internal static class EpochWarnings
         if (next.StateMachineVersion > current.StateMachineVersion)
             yield return $"version {next.StateMachineVersion} of the state machine's rules takes effect, which cannot be undone";
         if (next.StateMachineVersion > current.StateMachineVersion && !after.Format.BeginsVersionsInSteps)
-            yield return "a typed service builds its new indexes in one block, which can exhaust its memory: --typed-format 5 avoids that";
+        {
+            yield return "a typed service builds its new indexes in one block, which can exhaust its memory: "
+                + $"{ProtocolLimits.LatestFormatOption} avoids that";
+        }
+
         if (after.TypedFormat > before.TypedFormat)
             yield return $"typed format {after.TypedFormat} cannot be undone, and replicas and clients without it cannot follow the chain";
         if (after.MaxSessions < before.MaxSessions)

@@ -85,11 +85,11 @@ internal static class GenesisRules
             throw new ConfigurationProblemException($"{source}: limits.{problem}");
         // Earlier formats cannot discard the upload of a refused write, and format 1 does not bound the stored responses.
         if (limits is { StorageQuota: not null, TypedFormat: < 3 })
-            throw new ConfigurationProblemException($"{source}: limits.storageQuota needs typed format 3 or later: add --typed-format 5");
+            throw NeedsFormat("storageQuota", 3);
         if (limits is { ResponseQuota: not null, TypedFormat: < 3 })
-            throw new ConfigurationProblemException($"{source}: limits.responseQuota needs typed format 3 or later: add --typed-format 5");
+            throw NeedsFormat("responseQuota", 3);
         if (limits is { HistoryQuota: not null, Format.MayHaveHistoryQuota: false })
-            throw new ConfigurationProblemException($"{source}: limits.historyQuota needs typed format 4 or later: add --typed-format 5");
+            throw NeedsFormat("historyQuota", 4);
         // With one quota for all, any client could lock the others out.
         if (limits is { HistoryQuota: not null, Authorities: null })
             throw new ConfigurationProblemException($"{source}: limits.historyQuota needs authorities, which tell the members apart");
@@ -97,6 +97,9 @@ internal static class GenesisRules
             throw new ConfigurationProblemException($"{source}: owners: {ambiguous}");
         if (ProtocolRules.ResilienceOf(protocol) == Resilience.OneFifth)
             CheckOneRound(source, protocol, leaders, signatures);
+
+        ConfigurationProblemException NeedsFormat(string limit, int format) =>
+            new($"{source}: limits.{limit} needs typed format {format} or later: add {ProtocolLimits.LatestFormatOption}");
     }
 
     /// <summary>Validates the version of the rules with which a new chain begins.</summary>
