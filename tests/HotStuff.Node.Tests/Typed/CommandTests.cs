@@ -190,7 +190,7 @@ public class CommandTests
 
         Assert.Equal(40, ids.Distinct().Count());
         Assert.All(ids, id => Assert.Equal(version, Guid.Parse(id).Version));
-        Assert.Equal(format == 5, ids.Index().All(one => one.Item.Replace("-", "", StringComparison.Ordinal)
+        Assert.Equal(format >= 5, ids.Index().All(one => one.Item.Replace("-", "", StringComparison.Ordinal)
             .StartsWith($"{Start + (1_000 * (1 + (one.Index / 2))):x12}", StringComparison.Ordinal)));
     }
 
