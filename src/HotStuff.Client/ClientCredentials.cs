@@ -105,6 +105,8 @@ internal sealed class GrantedKey(ClientKey key, ClientGrant grant)
     /// <summary>Builds the command that binds the grant to a session.</summary>
     public byte[] UseIn(ChainId chain, ClientId session) => RightsCommand.UseGrant(chain, session, grant, statement => key.Sign(statement));
 
+    public Signature SignValueHost(ChainId chain, Digest certificate) => key.Sign(SignedBytes.ValueHost(chain, certificate));
+
     public bool HasAuthorityIn(EpochConfiguration epoch) => epoch.Limits.Authorities?.Contains(grant.Authority.Span) == true;
 
     /// <summary>Returns the rest of the sentence "the grant ..." if the epoch's replicas would deny it; otherwise null.</summary>

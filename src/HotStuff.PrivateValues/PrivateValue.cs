@@ -7,7 +7,7 @@ namespace HotStuff.PrivateValues;
 /// </remarks>
 /// <param name="Id">Identifies the value among those of its sender.</param>
 /// <param name="Sender">The id of the member that has shared it, as in <c>Caller.Owner</c>.</param>
-/// <param name="Readers">The ids of the other members that get it, in ordinal order.</param>
+/// <param name="Readers">The ids of the other members that its sender has named, in ordinal order. Later grants are not listed.</param>
 /// <param name="Length">Its size in bytes.</param>
 /// <param name="Commitment">Its salted SHA-256, in hexadecimal digits.</param>
 /// <param name="EraseAt">When it is erased at the latest; null for never.</param>
@@ -29,7 +29,7 @@ public sealed record PrivateValue(
 /// <summary>Who has a <see cref="PrivateValue"/>, by the members' own statements. The lists have their ids.</summary>
 /// <param name="IsErased">Whether it is erased, or was never shared.</param>
 /// <param name="Undelivered">The readers that are still waiting for it.</param>
-/// <param name="Holders">The members that have it, including its sender. After an erasure, those that have not confirmed that.</param>
+/// <param name="Holders">The members that have it, including those that have not confirmed an erasure or a revocation.</param>
 public sealed record PrivateValueStatus(bool IsErased, ImmutableArray<string> Undelivered, ImmutableArray<string> Holders);
 
 /// <summary>How much one sender can make one reader hold. Erased values do not count.</summary>
@@ -43,13 +43,13 @@ public sealed record UsePrivateValues;
 /// <summary>The codes of a <see cref="RefusedException"/> about a private value, for <see cref="RefusedException.Is"/>.</summary>
 public enum PrivateValueProblem
 {
-    /// <summary>A reader is no member, the time of erasure has passed, or the value is not the expected JSON (HTTP status 400).</summary>
+    /// <summary>A reader is no member, the time of erasure has passed, no row stores the value, or its JSON is wrong (status 400).</summary>
     ValueInvalid,
 
-    /// <summary>The member is not the value's sender or reader. To put it into a command, it must be the sender (403).</summary>
+    /// <summary>The member is no reader, is not the sender that a command needs, or may not erase a value that a row holds (403).</summary>
     ValueForbidden,
 
-    /// <summary>The value is erased, or was never shared in this form (410).</summary>
+    /// <summary>The value is erased or revoked, or was never shared in this form (410).</summary>
     ValueErased,
 
     /// <summary>The value exceeds <see cref="PrivateValue.MaxLength"/> (413).</summary>

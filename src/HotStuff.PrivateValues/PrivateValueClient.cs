@@ -27,12 +27,12 @@ public sealed class PrivateValueClient
     public static IReadOnlyList<string> AllMembers { get; } = [ValueRules.AllMembers];
 
     /// <summary>
-    /// Stores the rest of a stream, and records its commitment on the chain. The readers then fetch it in the background. Put the result
-    /// into a command within a day, or the value is erased.
+    /// Stores the rest of a stream, and records its commitment on the chain. Put the result into a command within a day, or the value is
+    /// erased. Once that command has succeeded, the readers fetch the value in the background.
     /// </summary>
     /// <param name="value">Up to <see cref="PrivateValue.MaxLength"/> bytes.</param>
     /// <param name="readers">The names or ids of up to 100 members, or <see cref="AllMembers"/>. The sender always holds the value.</param>
-    /// <param name="eraseAt">When the value is erased; null to keep it until it is erased by a call or by the rules.</param>
+    /// <param name="eraseAt">When the value is erased; null to keep it for as long as a row holds it.</param>
     /// <param name="request">
     /// An optional request id, such as an <c>Idempotency-Key</c>. A retry with the same id, bytes and readers returns the first result, so
     /// the command that contains it is a retry too. Each value needs its own id. An empty string is no id.
@@ -49,7 +49,7 @@ public sealed class PrivateValueClient
         ArgumentNullException.ThrowIfNull(value);
         var terms = TermsOf(readers, eraseAt, request);
         var (_, _, sharer) = await ActiveAsync(cancellationToken);
-        return await sharer.ShareAsync(value, terms, cancellationToken);
+        return await OnDiskAsync(sharer.ShareAsync(value, terms, cancellationToken));
     }
 
     /// <summary>Shares a record as JSON, like <see cref="ShareAsync"/>. Spaces pad it to a multiple of 256 bytes, up to 8 MiB.</summary>
@@ -71,7 +71,7 @@ public sealed class PrivateValueClient
         json.CopyTo(padded, 0);
         padded.AsSpan(json.Length).Fill((byte)' ');
         var (_, _, sharer) = await ActiveAsync(cancellationToken);
-        return await sharer.ShareAsync(padded, terms, cancellationToken);
+        return await OnDiskAsync(sharer.ShareAsync(padded, terms, cancellationToken));
     }
 
     /// <summary>
@@ -82,7 +82,7 @@ public sealed class PrivateValueClient
     {
         await CallerContext.LeaveAsync();
         var (_, opener, _) = await ActiveAsync(cancellationToken);
-        return await opener.OpenAsync(value, cancellationToken);
+        return await OnDiskAsync(opener.OpenAsync(value, cancellationToken));
     }
 
     /// <summary>Opens a value like <see cref="OpenAsync"/>, and reads its JSON. Unknown properties are ignored.</summary>
@@ -113,19 +113,40 @@ public sealed class PrivateValueClient
     }
 
     /// <summary>
-    /// Deletes this member's copy for good. If this member is the sender, all readers then delete theirs in the background. Erasing a value
-    /// again does nothing.
+    /// Deletes this member's copy. If this member is the sender, all readers then delete theirs in the background, so that is refused while
+    /// a row holds the value. Erasing a value again does nothing.
     /// </summary>
     public async Task EraseAsync(PrivateValue value, CancellationToken cancellationToken = default)
     {
         await CallerContext.LeaveAsync();
         var (holder, opener, _) = await ActiveAsync(cancellationToken);
-        if (await opener.FindAsync(value, cancellationToken) is not { } row)
+        var (row, self) = (await opener.FindAsync(value, cancellationToken), await holder.SelfAsync(cancellationToken));
+        // A value that is set aside has no row that knows this member.
+        var isStored = holder.StoredSenders(self).Contains(value.Sender) && holder.ShelfOf(self, value.Sender).Lacking([value.Id]) is [];
+        if (row is null && !isStored)
             return;
+        if (!isStored && !row!.Knows(self))
+            throw Refusals.NoReader(row, self);
         var holding = await holder.HoldingOfAsync(value.Sender, cancellationToken);
-        if (row.StateOf(holding.Self) is null)
-            throw Refusals.Of(PrivateValueProblem.ValueForbidden, $"this member is no reader of the value {value.Id}");
-        await holding.EraseNowAsync(value.Id, cancellationToken);
+        if (await OnDiskAsync(holding.Eraser.EraseNowAsync(value.Id, cancellationToken)) is { IsErased: false } && value.Sender == self)
+        {
+            throw Refusals.Of(
+                PrivateValueProblem.ValueForbidden,
+                $"a row holds the value {value.Id}, so only the rules can erase it: send a command that removes the row, or calls Erase");
+        }
+    }
+
+    /// <summary>The errors of a caller's own stream, such as a broken upload, pass unchanged.</summary>
+    private static async Task<T> OnDiskAsync<T>(Task<T> call)
+    {
+        try
+        {
+            return await call;
+        }
+        catch (Exception failure) when (FileErrors.Is(failure) && FileErrors.RemedyFor(failure) is not null)
+        {
+            throw Refusals.OfDisk(failure);
+        }
     }
 
     private static byte[] JsonOf<T>(T value)

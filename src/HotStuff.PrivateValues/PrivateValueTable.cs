@@ -2,14 +2,15 @@ namespace HotStuff.PrivateValues;
 
 /// <summary>
 /// The chain's record of all private values. Declare one read-only field of this type in a <see cref="TypedStateMachine"/>. To add it to a
-/// running chain, mark the field with <see cref="SinceAttribute"/>. The chain needs authorities and typed format 5.
+/// running chain, mark the field with <see cref="SinceAttribute"/>. The chain needs authorities.
 /// </summary>
+/// <remarks>A value lives while a row of any table holds it, and reaches its readers once a command with it has succeeded.</remarks>
 public sealed class PrivateValueTable : IMachinePart
 {
     private static readonly ReaderShare DefaultShare = new(Values: 1_000_000, Bytes: 4L << 30);
 
     private readonly Func<int, ReaderShare> _shareIn;
-    private (MachineState State, ValueLedger Ledger)? _attached;
+    private (MachineState State, ValueLedger Ledger, HeldValues Held, Format5Ledger Format5)? _attached;
 
     /// <summary>Lets each sender make each reader hold a million values, with 4 GiB in all.</summary>
     public PrivateValueTable()
@@ -25,8 +26,12 @@ public sealed class PrivateValueTable : IMachinePart
         _shareIn = shareIn;
     }
 
-    private (MachineState State, ValueLedger Ledger) Attached =>
-        _attached ?? throw new InvalidOperationException($"The {nameof(PrivateValueTable)} is no field of a {nameof(TypedStateMachine)}.");
+    internal ValueLedger Ledger => State.Tracker is null ? _attached!.Value.Format5 : _attached!.Value.Ledger;
+
+    private MachineState State => _attached?.State
+        ?? throw new InvalidOperationException($"The {nameof(PrivateValueTable)} is no field of a {nameof(TypedStateMachine)}.");
+
+    private IRuleValues Values => State.Tracker is null ? _attached!.Value.Format5 : _attached!.Value.Held;
 
     /// <summary>Tells whether a value is erased, and which members have it.</summary>
     public PrivateValueStatus StatusOf(PrivateValue value) => ValueRow.StatusOf(Find(value));
@@ -34,42 +39,60 @@ public sealed class PrivateValueTable : IMachinePart
     /// <summary>Erases a value, whoever the caller is. Its holders delete it in the background. Erasing it again does nothing.</summary>
     public void Erase(PrivateValue value)
     {
-        if (Find(value) is { } row)
-            Attached.Ledger.Erase(row);
+        if (Find(value) is { IsErased: false } row)
+            Values.Save(row.Erased());
+    }
+
+    /// <summary>
+    /// Makes a member a reader of a value, which it then fetches from any holder. This does nothing if the member is a reader already, or
+    /// if the value is erased.
+    /// </summary>
+    /// <remarks>The command is refused if the sender's <see cref="ReaderShare"/> at that member is full.</remarks>
+    /// <param name="value">A value of the command, or of a row.</param>
+    /// <param name="member">The name or id of a current member.</param>
+    public void Grant(PrivateValue value, string member)
+    {
+        var (row, id) = (FindToPassOn(value, member), State.Owners.Find(member)?.Id ?? throw Refusals.NoMember(member));
+        if (row is null || row.IsFor(id) || row.StateOf(id) == HolderState.Named)
+            return;
+        if (row.StateOf(id) is null && row.Holders.Length > ValueRules.MaxReaders)
+            throw Refusals.Invalid($"a value may have {ValueRules.MaxReaders} readers");
+        if (id != row.Sender && !row.IsAt(id) && Ledger.WhyFull(id, row.Sender, row.Length) is { } detail)
+            throw Refusals.InRules(PrivateValueProblem.ReaderShareFull, detail);
+        var state = row.IsAt(id) ? HolderState.Holding : row.Stage == Stage.Registered ? HolderState.Named : HolderState.Awaiting;
+        Values.Save(row.With(id, state));
+    }
+
+    /// <summary>
+    /// Takes a value away from a reader, or from its sender. That member can no longer open it, and deletes it once all readers have it.
+    /// Revoking the last member erases the value.
+    /// </summary>
+    /// <param name="value">A value of the command, or of a row.</param>
+    /// <param name="member">The name of a current member, or the id of any member.</param>
+    public void Revoke(PrivateValue value, string member)
+    {
+        var row = FindToPassOn(value, member);
+        var id = State.Owners.Find(member)?.Id ?? (Ids.IsMember(member) ? member : throw Refusals.NoMember(member));
+        HolderState? state = row?.StateOf(id) switch
+        {
+            HolderState.Holding => HolderState.Handing,
+            HolderState.Awaiting => HolderState.Erasing,
+            HolderState.Named => HolderState.Done,
+            _ => null,
+        };
+        if (state is not null)
+            Values.Save(row!.With(id, state.Value));
     }
 
     object IMachinePart.Attach(TypedStateMachine machine, int since)
     {
-        _attached = (machine.State, new ValueLedger(machine));
-        return new ValueRules(machine.State, Attached.Ledger, _shareIn);
+        var ledger = new ValueLedger(machine, _shareIn);
+        _attached = (machine.State, ledger, new HeldValues(machine.State, ledger), new Format5Ledger(machine, _shareIn));
+        machine.State.Tracker = _attached.Value.Held;
+        return new ValueRules(machine.State, this);
     }
 
-    void IMachinePart.Admit(object command, ReadOnlySpan<byte> json)
-    {
-        var contained = ContainedValues.Of(command);
-        var kept = contained.Count == 0 ? null : new HashSet<Guid>();
-        foreach (var (found, isInDocument) in contained)
-        {
-            if ((isInDocument ? Identify(found) : found) is not { } value)
-                continue;
-            if (value.Sender != Attached.State.Caller?.Owner)
-                throw Refusals.InRules(PrivateValueProblem.ValueForbidden, $"only its sender can put the value {value.Id} into a command");
-            if (Find(value) is not { IsErased: false } row)
-                throw Refusals.InRules(PrivateValueProblem.ValueErased, Refusals.Gone(value.Id));
-            Attached.Ledger.Keep(row);
-            kept!.Add(row.Id);
-        }
-
-        // The rules cannot rely on a value in a text, but it is in use.
-        foreach (var id in MentionedIds.In(json))
-        {
-            if (kept?.Contains(id) is true || Attached.State.Caller is not { } caller)
-                continue;
-            Attached.State.Budget.Spend();
-            if (Attached.Ledger.Find(caller.Owner, id) is { IsErased: false } row)
-                Attached.Ledger.Keep(row);
-        }
-    }
+    void IMachinePart.Admit(object command, ReadOnlySpan<byte> json) => Values.Admit(command, json);
 
     string IMachinePart.Describe(int version)
     {
@@ -77,18 +100,18 @@ public sealed class PrivateValueTable : IMachinePart
         return FormattableString.Invariant($"private values: {values} values and {bytes} bytes for each sender and reader");
     }
 
-    /// <summary>The value that a part of a document names; null if it names none that exists.</summary>
-    private PrivateValue? Identify(PrivateValue named)
-    {
-        Attached.State.Budget.Spend();
-        return Attached.Ledger.Find(named.Sender, named.Id) is { IsErased: false } row && row.ToValue() is var value
-            && value.Commitment == named.Commitment ? value : null;
-    }
-
     private ValueRow? Find(PrivateValue value)
     {
         ArgumentNullException.ThrowIfNull(value);
-        Attached.State.Budget.Spend();
-        return Attached.Ledger.Find(value.Sender, value.Id) is { } row && row.ToValue() == value ? row : null;
+        return Values.Find(value);
+    }
+
+    /// <summary>Null if the value is erased.</summary>
+    private ValueRow? FindToPassOn(PrivateValue value, string member)
+    {
+        ArgumentNullException.ThrowIfNull(member);
+        return State.Tracker is null ? throw Refusals.Invalid("Grant and Revoke need typed format 6: see docs/reference/typed-format.md")
+            : Find(value) is { IsErased: false } row ? row
+            : null;
     }
 }

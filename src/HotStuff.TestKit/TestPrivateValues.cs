@@ -45,11 +45,11 @@ public sealed class TestPrivateValues
         List<Member> members;
         lock (_members)
             members = [.. _members];
-        // The second round lets a member fetch from one that came after it.
-        foreach (var member in members.Concat(members))
+        // A member may fetch from one that comes after it, and a revoked one deletes only after that.
+        foreach (var member in members.Concat(members).Concat(members))
         {
             await member.Synchronizer.PollAsync(isPatient: false, CancellationToken.None);
-            await member.Synchronizer.WhenIdle;
+            await member.Synchronizer.WhenIdleAsync();
         }
     }
 

@@ -113,6 +113,14 @@ internal static class SignedBytes
         return writer.Written.ToArray();
     }
 
+    /// <summary>Binding of a grant to the certificate of a host of private values, signed with the grant's client key.</summary>
+    internal static byte[] ValueHost(ChainId chain, Digest certificate)
+    {
+        var writer = Begin(stackalloc byte[MaxSize], "hotstuff/value-host/1"u8, chain);
+        writer.Digest(certificate);
+        return writer.Written.ToArray();
+    }
+
     /// <summary>Binding of a replica to a TLS key (SubjectPublicKeyInfo digest). Expiry is in Unix seconds.</summary>
     internal static byte[] Certificate(ChainId chain, ReplicaId replica, long expiry, Digest publicKey)
     {

@@ -1,8 +1,8 @@
 namespace HotStuff.PrivateValues;
 
 /// <summary>
-/// The values that are on their way to the disk. A fetch claims its values before it reads their rows, and an erasure ends such claims
-/// before it deletes. So no value is stored after its erasure was confirmed. Thread-safe.
+/// The values that are on their way to the disk, or off it. A fetch and an erasure each claim their values before they read the rows. So
+/// no value is stored after its erasure was confirmed, or deleted after it was granted again and acknowledged. Thread-safe.
 /// </summary>
 internal sealed class Claims(HostRuntime runtime)
 {
@@ -19,10 +19,26 @@ internal sealed class Claims(HostRuntime runtime)
 
     public bool Has(Guid id) => Of([id]).Count > 0;
 
+    public bool IsSeized(Guid id) => Of([id]) is [{ IsSeizure: true }];
+
     public Task WhenFree(IEnumerable<Guid> ids) => Task.WhenAll(Of(ids).Select(claim => runtime.Relay(claim.Ended)));
 
-    /// <summary>Cancels the claims of these ids, and waits for their end.</summary>
-    public Task EndAsync(IEnumerable<Guid> ids) => Task.WhenAll(Of(ids).Select(claim => claim.EndAsync(runtime)));
+    /// <summary>Cancels the claims of these ids, and claims all of them for an erasure.</summary>
+    public async Task<Claim> SeizeAsync(IReadOnlyCollection<Guid> ids, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            await Task.WhenAll(Of(ids).Select(claim => claim.EndAsync(runtime))).WaitAsync(cancellation);
+            lock (_claims)
+            {
+                if (Of(ids).Count > 0)
+                    continue;
+                var claim = Take(ids, CancellationToken.None);
+                claim.IsSeizure = true;
+                return claim;
+            }
+        }
+    }
 
     private List<Claim> Of(IEnumerable<Guid> ids)
     {
@@ -40,6 +56,8 @@ internal sealed class Claims(HostRuntime runtime)
         public Claim(Claims owner, CancellationToken cancellation) => (_owner, _link) = (owner, cancellation.Register(_canceled.Cancel));
 
         public List<Guid> Ids { get; } = [];
+
+        public bool IsSeizure { get; set; }
 
         public CancellationToken Token => _canceled.Token;
 

@@ -7,10 +7,7 @@ namespace HotStuff.PrivateValues;
 /// <param name="Reasons">Why the holders have failed.</param>
 internal sealed record FetchResult(List<Guid> Downloaded, List<Guid> Missing, string Sender = "", string Reasons = "")
 {
-    /// <summary>The problem with the first missing value.</summary>
-    public string? Problem => Missing is [var first, .. var others] ? Describe(first, others.Count > 0 ? ", among others," : "") : null;
+    public string? ProblemOf(Guid id) => Missing.Contains(id) ? Describe(id) : null;
 
-    public string? ProblemOf(Guid id) => Missing.Contains(id) ? Describe(id, "") : null;
-
-    private string Describe(Guid id, string others) => $"the value {id} of {Sender}{others} has not arrived: {Reasons}";
+    public string Describe(Guid id) => $"the value {id} of {Sender} has not arrived: {Reasons}";
 }

@@ -15,7 +15,7 @@ internal sealed class Holder
     {
         (Chain, _files, Network) = (new ValueChain(client), files, network);
         (Hosts, Runtime) = (hosts ?? MemberHosts.Alone, runtime ?? Chain.Capabilities.Runtime);
-        Downloader = new Downloader(network, Hosts, Time);
+        Downloader = new Downloader(this);
         (files as MirroredFiles)?.Missed = folder => _holdings.GetValueOrDefault(folder)?.Value.CheckWithin(TimeSpan.Zero);
     }
 
@@ -32,8 +32,16 @@ internal sealed class Holder
 
     public MemberHosts Hosts { get; }
 
+    /// <summary>Null in a test's process, whose hosts trust each other.</summary>
+    public HostGrants? Grants { get; init; }
+
     /// <summary>As of the last overview.</summary>
     public HostRole Role => _role;
+
+    /// <summary>The member's other hosts, as of the last overview.</summary>
+    public IReadOnlyList<Source> Siblings { get; private set; } = [];
+
+    public IEnumerable<Holding> Holdings => _holdings.Values.Select(one => one.Value).OrderBy(one => one.Sender, StringComparer.Ordinal);
 
     /// <summary>All folders, including those of another member as which this host has run.</summary>
     public IEnumerable<Shelf> Shelves => _files.Folders().Select(ShelfOf);
@@ -41,7 +49,8 @@ internal sealed class Holder
     public async Task<Overview> ReadOverviewAsync(CancellationToken cancellation)
     {
         var overview = await Chain.ReadAsync(new GetPrivatePeers(), cancellation);
-        (_role, _self) = (Hosts.RoleIn(overview), overview.Self);
+        Siblings = Hosts.SiblingsIn(overview);
+        (_role, _self) = (Grants?.WhyUnfit is null ? Hosts.RoleIn(overview) : HostRole.Unfit, overview.Self);
         return overview;
     }
 
@@ -50,6 +59,8 @@ internal sealed class Holder
     {
         if (_self is null || _role != HostRole.Active)
             await ReadOverviewAsync(cancellation);
+        if (Grants?.WhyUnfit is { } unfit)
+            throw Refusals.Of(PrivateValueProblem.ValueForbidden, unfit);
         if (_role is not HostRole.Active and var role)
         {
             var why = role == HostRole.Joining ? "is in no epoch yet" : "has left the chain";
@@ -62,21 +73,28 @@ internal sealed class Holder
     /// <summary>The senders that have a folder.</summary>
     public IEnumerable<string> StoredSenders(string self) => SendersIn(_files, self);
 
-    public bool HasValues(string self) => StoredSenders(self).Any(sender => ShelfOf(FolderOf(self, sender)).Names.Any());
+    /// <summary>Values that are set aside do not count, because no other host takes them.</summary>
+    public bool HasValues(string self) => StoredSenders(self).Select(sender => HoldingOf(self, sender))
+        .Any(holding => holding.Shelf.Entries.Any(entry => !holding.SetAside.Until.ContainsKey(entry.Id)));
+
+    public Task<Stream> FetchAsync(Source source, FetchRequest request, CancellationToken cancellation) =>
+        Network.FetchAsync(source, request with { Proof = Grants?.ProofFor(Network.Fingerprint) ?? [] }, cancellation);
 
     public static IEnumerable<string> SendersIn(IValueFiles files, string self) => files.Folders()
         .Where(folder => folder.StartsWith(FolderOf(self, ""), StringComparison.Ordinal))
         .Select(folder => folder[FolderOf(self, "").Length..])
         .Where(Ids.IsMember);
 
-    public async ValueTask<Holding> HoldingOfAsync(string sender, CancellationToken cancellation)
-    {
-        var self = await SelfAsync(cancellation);
-        return _holdings.GetOrAdd(FolderOf(self, sender), folder => new(() => new Holding(this, self, sender, ShelfOf(folder)))).Value;
-    }
+    public async ValueTask<Holding> HoldingOfAsync(string sender, CancellationToken cancellation) =>
+        HoldingOf(await SelfAsync(cancellation), sender);
 
     // With a grant of the wrong member, a host would otherwise delete all values as not its own.
     public static string FolderOf(string self, string sender) => $"{self[..16]}-from-{sender}";
+
+    public Shelf ShelfOf(string self, string sender) => ShelfOf(FolderOf(self, sender));
+
+    private Holding HoldingOf(string self, string sender) =>
+        _holdings.GetOrAdd(FolderOf(self, sender), _ => new(() => new Holding(this, self, sender))).Value;
 
     private Shelf ShelfOf(string folder) => _shelves.GetOrAdd(folder, _ => new(() => new Shelf(_files, folder, Runtime))).Value;
 }

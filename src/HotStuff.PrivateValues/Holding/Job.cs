@@ -6,6 +6,9 @@ namespace HotStuff.PrivateValues;
 /// <param name="runtime">The clock and the threads.</param>
 internal sealed class Job(Func<CancellationToken, Task<string?>> run, TimeSpan maxPause, HostRuntime runtime)
 {
+    /// <summary>The result of a run that must be repeated, and whose problem is reported elsewhere.</summary>
+    public const string Again = "";
+
     private static readonly TimeSpan MinPause = TimeSpan.FromMilliseconds(500);
 
     private volatile Trouble? _trouble;

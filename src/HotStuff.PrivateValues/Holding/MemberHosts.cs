@@ -13,6 +13,9 @@ internal enum HostRole
 
     /// <summary>Its replica was removed, or it is switched off. It only hands its values over to an active host.</summary>
     Leaving,
+
+    /// <summary>It is a client of the member, and none of its own hosts. It only erases what it has.</summary>
+    Unfit,
 }
 
 /// <summary>Tells this host's place among its member's hosts, by the epochs.</summary>

@@ -7,16 +7,16 @@ internal sealed class Opener(Holder holder, TimeSpan patience)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>The row of exactly this value, or null.</summary>
+    /// <summary>The row with the value's sender and id, or null. A member's own database may have altered the rest.</summary>
     public async Task<ValueRow?> FindAsync(PrivateValue value, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(value);
         if (!Ids.IsMember(value.Sender))
             return null;
         var (rows, _) = await holder.Chain.ReadAsync(value.Sender, [value.Id], cancellation);
-        if (rows.Count > 0 && await holder.HoldingOfAsync(value.Sender, cancellation) is { NeedsReplay: true } holding)
+        if (rows.Count > 0 && await holder.HoldingOfAsync(value.Sender, cancellation) is { Eraser.NeedsReplay: true } holding)
             (rows, _) = await holding.ReadAsync([value.Id], cancellation);
-        return rows.GetValueOrDefault(value.Id) is { } row && row.ToValue() == value ? row : null;
+        return rows.GetValueOrDefault(value.Id);
     }
 
     public async Task<PrivateValueStream> OpenAsync(PrivateValue value, CancellationToken cancellation)
@@ -25,12 +25,13 @@ internal sealed class Opener(Holder holder, TimeSpan patience)
         while (true)
         {
             var row = await FindAsync(value, cancellation);
-            if (row is not null && row.StateOf(self) is null)
-                throw Refusals.Of(PrivateValueProblem.ValueForbidden, $"this member is no reader of the value {value.Id}");
-            if (row is null || !row.IsFor(self))
+            if (row is not null && !row.Knows(self))
+                throw Refusals.NoReader(row, self);
+            if (row is null || !row.IsFor(self) || Convert.ToHexStringLower(row.Commitment) != value.Commitment)
                 throw Refusals.Of(PrivateValueProblem.ValueErased, Refusals.Gone(value.Id));
             var holding = await holder.HoldingOfAsync(value.Sender, cancellation);
-            if (await OpenStoredAsync(holding, row, cancellation) is { } stored)
+            // An erasure that has read an older row may be about to delete the file, which must then not be acknowledged.
+            if (!holding.Claims.IsSeized(row.Id) && await OpenStoredAsync(holding, row, cancellation) is { } stored)
                 return stored;
 
             var fetch = await holding.FetchNowAsync(row, cancellation);
@@ -59,6 +60,8 @@ internal sealed class Opener(Holder holder, TimeSpan patience)
             // The caller's next command may need the rules to know that it has the value.
             if (stream is not null && row.StateOf(holding.Self) == HolderState.Awaiting)
                 await holding.AcknowledgeAsync([row.Id], cancellation);
+            if (stream is not null)
+                holding.Missing.Remove([row.Id]);
             return stream;
         }
         catch
@@ -71,6 +74,17 @@ internal sealed class Opener(Holder holder, TimeSpan patience)
     private static async Task<PrivateValueStream?> TryOpenAsync(Shelf shelf, ValueRow row, bool isVerified, CancellationToken cancellation)
     {
         var file = shelf.Open(Shelf.NameOf(row.Id, row.Length));
+        if (row.Length <= ValueRow.SmallBytes)
+        {
+            // An erasure may overwrite the pack in place.
+            using (file)
+            {
+                return file.Has(row) && file.ReadSalted(row.Id) is var salted && Commitment.Matches(row, salted)
+                    ? new PrivateValueStream(new MemoryStream(salted, writable: false), row.Length)
+                    : null;
+            }
+        }
+
         PrivateValueStream? stream = null;
         try
         {
@@ -88,7 +102,7 @@ internal sealed class Opener(Holder holder, TimeSpan patience)
     private static async Task<bool> IsIntactAsync(Stream salted, ValueRow row, CancellationToken cancellation)
     {
         using var hash = Commitment.Begin(row.Sender, row.Id);
-        var (commitment, _) = await Commitment.CopyAsync(hash, salted, Stream.Null, Commitment.SaltBytes + row.Length, null, cancellation);
+        var (commitment, _) = await Commitment.CopyAsync(hash, salted, Stream.Null, Commitment.SaltBytes + row.Length, cancellation);
         return commitment.AsSpan().SequenceEqual(row.Commitment);
     }
 }

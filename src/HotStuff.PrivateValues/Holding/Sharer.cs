@@ -70,7 +70,7 @@ internal sealed class Sharer(Holder holder, Opener opener)
         }
 
         var room = PrivateValue.MaxLength - start.Length;
-        var (commitment, length) = await Commitment.CopyAsync(hash, rest, draft.Stream, room + 1L, copied: null, cancel);
+        var (commitment, length) = await Commitment.CopyAsync(hash, rest, draft.Stream, room + 1L, cancel);
         if (length > room)
             throw TooLarge();
         var share = new Share(terms) { Entry = new FileEntry(id, commitment, start.Length + (int)length, terms.EraseAt) };
@@ -143,18 +143,18 @@ internal sealed class Sharer(Holder holder, Opener opener)
         try
         {
             Registration registration;
+            RefusedException? refusal;
             using (holding.Claims.Take(ids, CancellationToken.None))
             {
                 await stored;
-                var values = shares.Select(share => share.ToNewValue());
-                registration = await holder.Chain.SendAsync(new RegisterPrivateValues(shares[0].Terms.Readers, [.. values]), default);
+                (registration, refusal) = await SendAsync(shares);
             }
 
             var rejections = registration.Rejections.ToDictionary(rejection => rejection.Id);
             foreach (var share in shares.Where(share => !rejections.ContainsKey(share.Entry!.Id)))
                 share.Result.SetResult(share.ToValue(holding.Self, registration.Readers));
             var rejected = shares.FindAll(share => rejections.ContainsKey(share.Entry!.Id));
-            var outcomes = rejected.ConvertAll(share => ResolveAsync(holding, share, rejections[share.Entry!.Id]));
+            var outcomes = rejected.ConvertAll(share => ResolveAsync(holding, share, rejections[share.Entry!.Id], refusal));
             await Task.WhenAll(outcomes).Ended();
             await holding.Shelf.RemoveAsync(rejections.Keys);
             foreach (var (share, outcome) in rejected.Zip(outcomes))
@@ -168,30 +168,63 @@ internal sealed class Sharer(Holder holder, Opener opener)
             await (removed ?? Task.CompletedTask).Ended();
             if (removed is not { IsCompletedSuccessfully: true })
                 holding.CheckWithin(ShelfCheck.RegistrationTime);
-            var told = FileErrors.Is(failure)
-                ? Refusals.Of(PrivateValueProblem.ValueUnavailable, $"the value cannot be stored: {FileErrors.Describe(failure)}", failure)
-                : failure;
+            var told = FileErrors.Is(failure) ? Refusals.OfDisk(failure) : failure;
             shares.ForEach(share => share.Result.TrySetException(told));
         }
     }
 
+    /// <summary>If the command is refused as a whole, as for a reader that has left, it still finds the calls that are retries.</summary>
+    private async Task<(Registration, RefusedException?)> SendAsync(List<Share> shares)
+    {
+        var register = new RegisterPrivateValues(shares[0].Terms.Readers, [.. shares.Select(share => share.ToNewValue())]);
+        try
+        {
+            return (await holder.Chain.SendAsync(register, default), null);
+        }
+        catch (RefusedException refusal) when (refusal.Kind == RefusalKind.Refused && shares.Exists(one => one.Terms.Request is not null))
+        {
+            // No value is registered whose time has passed.
+            var expired = register.Values.Select(value => value with { EraseAt = DateTimeOffset.UnixEpoch });
+            return (await holder.Chain.SendAsync(new RegisterPrivateValues([], [.. expired]), default), refusal);
+        }
+    }
+
     /// <summary>Returns the value of an earlier call with the same request identifier, if this call repeats it.</summary>
-    private async Task<PrivateValue> ResolveAsync(Holding holding, Share share, Rejection rejection)
+    /// <remarks>That value may be erased by now. Its command's retry still needs it, to find the stored response.</remarks>
+    private async Task<PrivateValue> ResolveAsync(Holding holding, Share share, Rejection rejection, RefusedException? refusal)
     {
         if (rejection.Earlier is not { } id)
-            throw Refusals.Of(rejection.Problem!.Value, rejection.Detail!);
+            throw refusal ?? Refusals.Of(rejection.Problem!.Value, rejection.Detail!);
         var (rows, members) = await holding.ReadAsync([id], CancellationToken.None);
         var earlier = rows.GetValueOrDefault(id)?.ToValue() ?? throw Refusals.Of(PrivateValueProblem.ValueErased, Refusals.Gone(id));
-        await using var first = await opener.OpenAsync(earlier, CancellationToken.None);
-        using var file = holding.Shelf.Open(Shelf.NameOf(share.Entry!.Id, share.Entry.Length));
-        await using var second = new PrivateValueStream(file.SeekTo(share.Entry.Id), share.Entry.Length);
-        // The members may have changed since, so a share with all of them repeats any other.
-        var readers = share.Terms.Readers.Select(reader => members.FirstOrDefault(member => member.Name == reader)?.Id ?? reader);
-        var (one, other) = (await SHA256.HashDataAsync(first), await SHA256.HashDataAsync(second));
-        var isSame = one.AsSpan().SequenceEqual(other)
-            && (readers.Contains(ValueRules.AllMembers) || readers.Except([holding.Self]).ToHashSet().SetEquals(earlier.Readers));
+        // The members may have changed since. So "all members" matches any readers, and an unknown name any one of them.
+        var readers = share.Terms.Readers.Select(reader => members.FirstOrDefault(member => member.Name == reader)?.Id ?? reader)
+            .Except([holding.Self]).ToList();
+        var hasSameReaders = readers.Contains(ValueRules.AllMembers) || (readers.Count == earlier.Readers.Length
+            && earlier.Readers.Intersect(members.Select(member => member.Id)).All(readers.Contains));
+        // A retry may compute another time of erasure.
+        var isSame = hasSameReaders && earlier.Length == share.Entry!.Length
+            && earlier.EraseAt.HasValue == (share.Terms.EraseAt != ValueRow.Never) && await MayBeEqualAsync(holding, share.Entry, earlier);
         return isSame ? earlier : throw Responses.Refusal(
             RefusalKind.RequestReused, "the request identifier belongs to another private value, or to other readers");
+    }
+
+    private async Task<bool> MayBeEqualAsync(Holding holding, FileEntry entry, PrivateValue earlier)
+    {
+        try
+        {
+            await using var first = await opener.OpenAsync(earlier, CancellationToken.None);
+            using var file = holding.Shelf.Open(Shelf.NameOf(entry.Id, entry.Length));
+            await using var second = new PrivateValueStream(file.SeekTo(entry.Id), entry.Length);
+            var isEqual = false;
+            await holder.Runtime.RunBlocking(() => isEqual = SHA256.HashData(first).AsSpan().SequenceEqual(SHA256.HashData(second)));
+            return isEqual;
+        }
+        catch (RefusedException refusal) when (refusal.Is(PrivateValueProblem.ValueErased))
+        {
+            // Nothing is left to compare with.
+            return true;
+        }
     }
 
     private sealed class Share(ShareTerms terms)

@@ -6,13 +6,13 @@ namespace HotStuff.PrivateValues;
 /// </summary>
 internal sealed class Succession(Holder holder)
 {
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Runs on the host that leaves. Returns a problem while values are left.</summary>
     public async Task<string?> HandOverAsync(CancellationToken cancellation)
     {
         var overview = await holder.ReadOverviewAsync(cancellation);
-        var successors = holder.Hosts.SiblingsIn(overview).FindAll(sibling => holder.Hosts.WishOf(sibling.Contact) == HostRole.Active);
+        var successors = SiblingsThatWish(HostRole.Active);
         string? problem = null;
         foreach (var successor in holder.Role == HostRole.Leaving ? successors : [])
         {
@@ -38,8 +38,8 @@ internal sealed class Succession(Holder holder)
     public async Task<string?> ReleaseAsync(CancellationToken cancellation)
     {
         var overview = await holder.ReadOverviewAsync(cancellation);
-        var left = holder.Hosts.SiblingsIn(overview).FindAll(sibling => holder.Hosts.WishOf(sibling.Contact) == HostRole.Leaving);
-        foreach (var (sender, _) in left.Count > 0 ? overview.Senders : [])
+        var left = SiblingsThatWish(HostRole.Leaving);
+        foreach (var (sender, _, _) in left.Count > 0 ? overview.Senders : [])
         {
             if (!await new ShelfCheck(holder, await holder.HoldingOfAsync(sender, cancellation)).IsCompleteAsync(cancellation))
                 return "this host lacks values that the member's former host may have: keep that host running, or bring its directory here";
@@ -50,17 +50,48 @@ internal sealed class Succession(Holder holder)
         return null;
     }
 
+    /// <summary>Returns those of the values whose erasure the member's other hosts have recorded.</summary>
+    public async Task<List<Guid>> AskErasedAsync(Holding holding, IReadOnlyList<Guid> ids, CancellationToken cancellation)
+    {
+        var erased = new List<Guid>();
+        foreach (var sibling in holder.Siblings)
+        {
+            try
+            {
+                foreach (var some in ids.Chunk(ValueRules.MaxIds))
+                    erased.AddRange(await AskAsync(holding, sibling, some, Presence.Erased, cancellation));
+            }
+            catch (TransferException)
+            {
+                // A host with siblings repeats its check all the time.
+            }
+        }
+
+        return erased;
+    }
+
+    private List<Source> SiblingsThatWish(HostRole role) => [.. holder.Siblings.Where(one => holder.Hosts.WishOf(one.Contact) == role)];
+
     private async Task HandOverAsync(Holding holding, Source successor, CancellationToken cancellation)
     {
-        var stored = holding.Shelf.Names.SelectMany(holding.Shelf.EntriesOf).Select(entry => entry.Id);
-        foreach (var ids in stored.Chunk(ValueRules.MaxIds).Select(some => some.Distinct().ToArray()))
+        foreach (var ids in holding.Shelf.Entries.Select(entry => entry.Id).Chunk(ValueRules.MaxIds))
+            await holding.Shelf.RemoveAsync(await AskAsync(holding, successor, [.. ids.Distinct()], Presence.Present, cancellation));
+    }
+
+    private async Task<List<Guid>> AskAsync(Holding holding, Source sibling, Guid[] ids, Presence wanted, CancellationToken cancellation)
+    {
+        using var deadline = new Deadline(Timeout, holder.Time, cancellation);
+        var (request, answers) = (new FetchRequest(holding.Self, holding.Sender, [.. ids], OnlyPresence: true), new byte[ids.Length]);
+        try
         {
-            using var deadline = new Deadline(Timeout, holder.Time, cancellation);
-            var request = new FetchRequest(holding.Self, holding.Sender, [.. ids], OnlyPresence: true);
-            await using var response = await holder.Network.FetchAsync(successor, request, deadline.Token);
-            var isPresent = new byte[ids.Length];
-            await response.ReadExactlyAsync(isPresent, deadline.Token);
-            await holding.Shelf.RemoveAsync([.. ids.Where((_, index) => isPresent[index] == 1)]);
+            await using var response = await holder.FetchAsync(sibling, request, deadline.Token);
+            await response.ReadExactlyAsync(answers, deadline.Token);
         }
+        catch (Exception failure) when (failure is IOException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            throw new TransferException("does not respond");
+        }
+
+        return [.. ids.Where((_, index) => answers[index] == (byte)wanted)];
     }
 }

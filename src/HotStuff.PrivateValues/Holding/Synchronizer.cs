@@ -9,9 +9,6 @@ internal sealed class Synchronizer
     // Limits repeated comparisons to a twentieth of the time.
     private const int PausePerCheckTime = 20;
 
-    private static readonly TimeSpan ShortPause = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan LongPause = TimeSpan.FromMinutes(5);
-
     // Another host's acknowledgements and erasures are in no queue, so a host with siblings compares its files all the time.
     private static readonly TimeSpan SiblingInterval = TimeSpan.FromSeconds(5);
 
@@ -22,7 +19,8 @@ internal sealed class Synchronizer
     private readonly Job _handover;
     private readonly Job _release;
     private readonly Job _tidying;
-    private volatile ImmutableDictionary<string, SenderJobs> _senders = ImmutableDictionary<string, SenderJobs>.Empty;
+    private volatile ImmutableSortedDictionary<string, SenderJobs> _senders =
+        ImmutableSortedDictionary.Create<string, SenderJobs>(StringComparer.Ordinal);
     private Contact? _contact;
     private bool _hasPublished;
     private bool _isContactTaken;
@@ -35,11 +33,11 @@ internal sealed class Synchronizer
     {
         (_holder, _server) = (holder, new ValueServer(holder));
         _publication = new Job(PublishAsync, maxPause: TimeSpan.FromSeconds(30), holder.Runtime);
-        _expiry = new Job(RemoveExpiredAsync, LongPause, holder.Runtime);
+        _expiry = new Job(RemoveExpiredAsync, SenderJobs.LongPause, holder.Runtime);
         var succession = new Succession(holder);
-        _handover = new Job(succession.HandOverAsync, ShortPause, holder.Runtime);
-        _release = new Job(succession.ReleaseAsync, LongPause, holder.Runtime);
-        _tidying = new Job(tidy ?? (_ => Task.FromResult<string?>(null)), LongPause, holder.Runtime);
+        _handover = new Job(succession.HandOverAsync, SenderJobs.ShortPause, holder.Runtime);
+        _release = new Job(succession.ReleaseAsync, SenderJobs.LongPause, holder.Runtime);
+        _tidying = new Job(tidy ?? (_ => Task.FromResult<string?>(null)), SenderJobs.LongPause, holder.Runtime);
     }
 
     public IEnumerable<Job> Jobs =>
@@ -48,7 +46,11 @@ internal sealed class Synchronizer
     /// <summary>The members of the last poll.</summary>
     public ImmutableArray<Peer> Members { get; private set; } = [];
 
-    public Task WhenIdle => Task.WhenAll(Jobs.Select(job => job.Running));
+    public async Task WhenIdleAsync()
+    {
+        await Task.WhenAll(Jobs.Select(job => job.Running));
+        await Task.WhenAll(_senders.Values.SelectMany(sender => sender.Deliveries).Select(delivery => delivery.WhenIdle));
+    }
 
     public async Task<Contact> ListenAsync(CancellationToken cancellation) =>
         _contact = _holder.Hosts.Describe(await _holder.Network.ListenAsync(_server, cancellation));
@@ -68,10 +70,10 @@ internal sealed class Synchronizer
         var known = backlogs.Select(backlog => backlog.Sender).Concat(_senders.IsEmpty ? _holder.StoredSenders(self) : []).Append(self);
         foreach (var sender in known.Where(sender => !_senders.ContainsKey(sender)))
             _senders = _senders.Add(sender, new SenderJobs(_holder, await _holder.HoldingOfAsync(sender, stopping)));
-        WatchSiblings(overview, role, isPatient, stopping);
+        WatchSiblings(role, isPatient, stopping);
         var work = role == HostRole.Active ? backlogs : [];
         foreach (var (sender, jobs) in _senders)
-            jobs.Start(work.FirstOrDefault(backlog => backlog.Sender == sender)?.Queues ?? [], isPatient, stopping);
+            jobs.Start(work.FirstOrDefault(backlog => backlog.Sender == sender), isPatient, stopping);
         return work.Any(backlog => backlog.Queues.Length > 0);
     }
 
@@ -103,9 +105,9 @@ internal sealed class Synchronizer
             _handover.Settle();
     }
 
-    private void WatchSiblings(Overview overview, HostRole role, bool isPatient, CancellationToken stopping)
+    private void WatchSiblings(HostRole role, bool isPatient, CancellationToken stopping)
     {
-        var wishes = _holder.Hosts.SiblingsIn(overview).ConvertAll(sibling => _holder.Hosts.WishOf(sibling.Contact));
+        var wishes = _holder.Siblings.Select(sibling => _holder.Hosts.WishOf(sibling.Contact)).ToList();
         var hasSiblings = wishes.Exists(wish => wish != HostRole.Joining);
         foreach (var jobs in hasSiblings || _hadSiblings ? _senders.Values : [])
             jobs.Holding.CheckWithin(TimeSpan.FromTicks(Math.Max(SiblingInterval.Ticks, jobs.CheckTime.Ticks * PausePerCheckTime)));
@@ -121,6 +123,8 @@ internal sealed class Synchronizer
 
     private async Task<string?> PublishAsync(CancellationToken stopping)
     {
+        if (_holder.Grants?.WhyUnfit is { } unfit)
+            return unfit;
         await _holder.Chain.SendAsync(new PublishPrivateContact(_contact!), stopping);
         if (!Interlocked.Exchange(ref _hasPublished, true) || !_isContactTaken)
             return null;
@@ -132,68 +136,14 @@ internal sealed class Synchronizer
 
     private async Task<string?> RemoveExpiredAsync(CancellationToken stopping)
     {
+        var now = _holder.Time.GetUtcNow().ToUnixTimeMilliseconds();
+        foreach (var holding in _holder.Holdings)
+            holding.Forget([.. holding.Partials.Rows.Where(row => row.EraseAt <= now).Select(row => row.Id)]);
         foreach (var shelf in _holder.Shelves)
-            await shelf.RemoveExpiredAsync(_holder.Time.GetUtcNow().ToUnixTimeMilliseconds());
+            await shelf.RemoveExpiredAsync(now);
         // If the clock is wrong, the values are fetched again.
         foreach (var jobs in _senders.Values)
             jobs.Holding.CheckWithin(TimeSpan.FromHours(1));
         return null;
-    }
-
-    private sealed class SenderJobs
-    {
-        private readonly Dictionary<Work, Job> _queues = [];
-        private readonly Job _clean;
-        private readonly Job _refill;
-        private volatile bool _needsRefill;
-
-        public SenderJobs(Holder holder, Holding holding)
-        {
-            Holding = holding;
-            _queues[Work.Erase] = new Job(EraseAsync, ShortPause, holder.Runtime);
-            foreach (var queue in new[] { Work.FetchSmall, Work.FetchLarge })
-                _queues[queue] = new Job(new Delivery(holder, holding, queue).RunAsync, ShortPause, holder.Runtime);
-            var check = new ShelfCheck(holder, holding);
-            _clean = new Job(CleanAsync, LongPause, holder.Runtime);
-            _refill = new Job(check.RefillAsync, LongPause, holder.Runtime);
-
-            async Task<string?> EraseAsync(CancellationToken stopping)
-            {
-                await holding.EraseQueuedAsync(stopping);
-                return null;
-            }
-
-            async Task<string?> CleanAsync(CancellationToken stopping)
-            {
-                var start = holder.Time.GetTimestamp();
-                var problem = await check.CleanAsync(stopping);
-                (CheckTime, _needsRefill) = (holder.Time.GetElapsedTime(start), true);
-                return problem;
-            }
-        }
-
-        public Holding Holding { get; }
-
-        public TimeSpan CheckTime { get; private set; }
-
-        public IEnumerable<Job> All => _queues.Values.Append(_clean).Append(_refill);
-
-        public void Start(ImmutableArray<Work> queues, bool isPatient, CancellationToken stopping)
-        {
-            foreach (var (queue, job) in _queues)
-            {
-                if (queues.Contains(queue))
-                    job.Start(isPatient, stopping);
-                else
-                    job.Settle();
-            }
-
-            if (_clean.Running.IsCompleted && (Holding.TakeDueCheck() || Holding.NeedsReplay || _clean.Trouble is not null))
-                _clean.Start(isPatient, stopping);
-            if (!_refill.Running.IsCompleted || !(_needsRefill || _refill.Trouble is not null))
-                return;
-            _needsRefill = false;
-            _refill.Start(isPatient, stopping);
-        }
     }
 }

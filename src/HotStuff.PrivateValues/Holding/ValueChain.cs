@@ -1,3 +1,5 @@
+using HotStuff.Consensus;
+
 namespace HotStuff.PrivateValues;
 
 /// <summary>The requests of <see cref="ValueRules"/>, as a member sends them.</summary>
@@ -34,13 +36,14 @@ internal sealed class ValueChain(IHotStuffClient client)
     /// Reads for another member's request. If the read cannot be linearizable without a block, f+1 replicas suffice, because ordered reads
     /// would let that member use up this one's command quota.
     /// </summary>
-    public async Task<(Dictionary<Guid, ValueRow> Rows, ImmutableArray<Peer> Members)> QueryAsync(
+    public async Task<(Dictionary<Guid, ValueRow> Rows, ImmutableArray<Peer> Members, Height Height)> QueryAsync(
         string sender, ImmutableArray<Guid> ids, CancellationToken cancellation)
     {
         var query = new GetPrivateValues(sender, ids);
         byte[] bytes = [(byte)RequestKind.Query, .. Calls.Of(query, client)];
         var answer = await client.TryQueryLatestAsync(bytes, cancellation) ?? await client.QueryAsync(bytes, cancellation);
-        return Decode(TypedJson.ReadLeniently<FoundValues>(Responses.BodyOf(answer.Result, query, client).Span));
+        var (rows, members) = Decode(TypedJson.ReadLeniently<FoundValues>(Responses.BodyOf(answer.Result, query, client).Span));
+        return (rows, members, answer.Height);
     }
 
     /// <summary>Sends as many commands as the ids need.</summary>

@@ -11,8 +11,12 @@ internal sealed class BackupVolume(ValueDirectories directories, string volume)
     /// <exception cref="IOException">The volume is not mounted, or another host has the folder's copy.</exception>
     public void Prepare(string folder)
     {
-        if (!Directory.Exists(volume))
-            throw new DirectoryNotFoundException($"the backup directory {volume} is missing: create it, or mount its volume");
+        if (directories.IsBackupAway)
+        {
+            throw new DirectoryNotFoundException(
+                $"the backup {Path.Combine(volume, directories.Chain)} is missing: mount its volume, or create that directory on a new one");
+        }
+
         lock (_lock)
         {
             if (_isPrepared)
@@ -20,6 +24,7 @@ internal sealed class BackupVolume(ValueDirectories directories, string volume)
             if (new DirectoryClaims(directories, folder).RivalForBackup is { } rival)
                 throw new IOException($"{volume} is the backup of {rival}: choose another, or delete that directory if it is out of use");
             Files.Prepare();
+            NoteFile.Write(directories.BackupNote, volume);
             _isPrepared = true;
         }
     }

@@ -20,7 +20,7 @@ internal sealed class DirectoryClaims(ValueDirectories own, string member)
     /// <summary>A backup whose volume is missing stays unclaimed, and so is never emptied.</summary>
     public void Claim(bool hasReplica)
     {
-        foreach (var directory in own.InUse.Where(path => Directory.Exists(path) && (path == own.Root || RivalForBackup is null)))
+        foreach (var directory in own.InUse.Where(path => path == own.Root || (!own.IsBackupAway && RivalForBackup is null)))
         {
             PrivateFiles.CreateDirectory(Path.Combine(directory, own.Chain));
             NoteFile.Write(PathIn(directory), $"{(hasReplica ? own.Data : own.ContentRoot)}\n{own.Root}");

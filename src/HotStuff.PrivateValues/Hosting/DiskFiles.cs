@@ -5,6 +5,13 @@ internal sealed class DiskFiles(string root) : IValueFiles
 {
     private const string Drafts = "drafts";
 
+    // Or a twentieth of a small volume.
+    private const long ReserveBytes = 256 << 20;
+
+    // Windows cannot measure a network share.
+    public bool HasRoom => root.StartsWith(@"\\", StringComparison.Ordinal)
+        || (new DriveInfo(root) is var volume && volume.AvailableFreeSpace >= Math.Min(ReserveBytes, volume.TotalSize / 20));
+
     public string PathOf(string folder, string name) => Path.Combine(root, folder, name);
 
     /// <summary>Creates the directory, and deletes what a crash has left of unfinished files.</summary>
@@ -49,6 +56,13 @@ internal sealed class DiskFiles(string root) : IValueFiles
         return file.Length;
     }
 
+    public void Wipe(string folder, string name, long start, int length)
+    {
+        using var file = File.OpenHandle(PathOf(folder, name), FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
+        RandomAccess.Write(file, new byte[length], start);
+        DurableFile.Flush(file);
+    }
+
     public void Delete(string folder, string name)
     {
         if (PathOf(folder, name) is var path && File.Exists(path))
@@ -86,7 +100,11 @@ internal sealed class DiskFiles(string root) : IValueFiles
                 File.SetLastWriteTimeUtc(_file.SafeFileHandle, time.UtcDateTime);
             DurableFile.Flush(_file.SafeFileHandle);
             _file.Dispose();
-            File.Move(path, Path.Combine(files.CreateFolder(folder), name), overwrite: true);
+            // On Windows, a move cannot replace a file that is being read.
+            if (Path.Combine(files.CreateFolder(folder), name) is var target && File.Exists(target))
+                File.Replace(path, target, destinationBackupFileName: null);
+            else
+                File.Move(path, target);
         }
 
         public void Dispose()

@@ -38,6 +38,8 @@ internal sealed class HostedValues(IServiceProvider services, IConfiguration con
     /// <summary>Null until the replica has started, and in a host without one.</summary>
     public ReplicaNode? Node => Service?.Replica?.Node;
 
+    public HostGrants NewGrants() => new(ClientCapabilities.Of(Client).Reconnecting!, hasReplica: Service is not null);
+
     /// <exception cref="SettingsException">The directory cannot be used.</exception>
     public (IValueFiles Files, IDisposable Lock) OpenFiles()
     {

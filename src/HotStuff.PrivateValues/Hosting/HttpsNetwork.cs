@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
@@ -24,6 +25,8 @@ namespace HotStuff.PrivateValues;
 internal sealed class HttpsNetwork(Func<IPEndPoint> address, Func<Source, IReadOnlyList<string>> hostsOf) : IValueNetwork
 {
     private const string Route = "/private-values/1";
+    private const string ProofHeader = "Host-Grant";
+    private const string OffsetHeader = "First-Offset";
     private const int MaxRequestsPerMember = 16;
     private const int MaxConnectionsPerAddress = 256;
     private const int MaxConnections = 4096;
@@ -36,6 +39,8 @@ internal sealed class HttpsNetwork(Func<IPEndPoint> address, Func<Source, IReadO
     private readonly PartitionedRateLimiter<string> _requests = LimiterOf(MaxRequestsPerMember, queue: MaxRequestsPerMember);
     private readonly PartitionedRateLimiter<string> _connections = LimiterOf(MaxConnectionsPerAddress, queue: 0);
     private WebApplication? _web;
+
+    public string Fingerprint => field ??= FingerprintOf(_certificate);
 
     public async Task<Contact> ListenAsync(ValueServer server, CancellationToken cancellation)
     {
@@ -68,7 +73,7 @@ internal sealed class HttpsNetwork(Func<IPEndPoint> address, Func<Source, IReadO
                 http.Response.StatusCode = status;
         });
         await _web.StartAsync(cancellation);
-        return new Contact(new Uri(_web.Urls.First()).Port, FingerprintOf(_certificate));
+        return new Contact(new Uri(_web.Urls.First()).Port, Fingerprint);
     }
 
     public async Task<Stream> FetchAsync(Source holder, FetchRequest request, CancellationToken cancellation)
@@ -78,13 +83,17 @@ internal sealed class HttpsNetwork(Func<IPEndPoint> address, Func<Source, IReadO
         var place = HostNames.WithPort(host, holder.Contact.Port);
         using var message = new HttpRequestMessage(HttpMethod.Post, $"https://member{Route}");
         message.Content = new ByteArrayContent(request.ToBytes());
+        message.Headers.Add(ProofHeader, Convert.ToHexString(request.Proof));
+        message.Headers.Add(OffsetHeader, request.Offset.ToString(CultureInfo.InvariantCulture));
         try
         {
             var response = await ClientOf(holder).SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellation);
             if (response.StatusCode == HttpStatusCode.OK)
                 return new BufferedStream(await response.Content.ReadAsStreamAsync(cancellation), 64 * 1024);
             response.Dispose();
-            throw new TransferException($"at {place} responds with status {(int)response.StatusCode}");
+            throw new TransferException(response.StatusCode == HttpStatusCode.Forbidden
+                ? $"at {place} does not take this host for one of its member's (status 403)"
+                : $"at {place} responds with status {(int)response.StatusCode}");
         }
         catch (HttpRequestException failure)
         {
@@ -157,6 +166,12 @@ internal sealed class HttpsNetwork(Func<IPEndPoint> address, Func<Source, IReadO
         var fingerprint = FingerprintOf(http.Connection.ClientCertificate);
         if (FetchRequest.TryRead(body.ToArray()) is not { } request || !server.IsAdmitted(fingerprint, request.Reader))
             return StatusCodes.Status403Forbidden;
+        var (proof, offset) = ($"{http.Request.Headers[ProofHeader]}", $"{http.Request.Headers[OffsetHeader]}");
+        request = request with
+        {
+            Proof = proof.Length % 2 == 0 && proof.All(char.IsAsciiHexDigit) ? Convert.FromHexString(proof) : [],
+            Offset = int.TryParse(offset, NumberStyles.None, CultureInfo.InvariantCulture, out var skipped) ? skipped : 0,
+        };
         // By member, because a member can publish any number of certificates, one after the other.
         using var permit = await _requests.AcquireAsync(request.Reader, cancellationToken: http.RequestAborted);
         if (!permit.IsAcquired)

@@ -22,6 +22,8 @@ internal sealed class MemoryFiles : IValueFiles
     public long AppendIds(string folder, string name, byte[] ids) =>
         Write(folder, name, [.. _files.GetValueOrDefault((folder, name)).Bytes ?? [], .. ids]);
 
+    public void Wipe(string folder, string name, long start, int length) => Array.Clear(_files[(folder, name)].Bytes, (int)start, length);
+
     public void Delete(string folder, string name) => _files.TryRemove((folder, name), out _);
 
     public void Flush(string folder)

@@ -9,12 +9,12 @@ internal sealed class MemoryNetwork : IValueNetwork
     // Weak, because a test need not dispose its members.
     private static readonly ConcurrentDictionary<string, WeakReference<ValueServer>> Servers = new(StringComparer.Ordinal);
 
-    private readonly string _fingerprint = RandomNumberGenerator.GetHexString(2 * SHA256.HashSizeInBytes, lowercase: true);
+    public string Fingerprint { get; } = RandomNumberGenerator.GetHexString(2 * SHA256.HashSizeInBytes, lowercase: true);
 
     public Task<Contact> ListenAsync(ValueServer server, CancellationToken cancellation)
     {
-        Servers[_fingerprint] = new WeakReference<ValueServer>(server);
-        return Task.FromResult(new Contact(Port: 1, _fingerprint));
+        Servers[Fingerprint] = new WeakReference<ValueServer>(server);
+        return Task.FromResult(new Contact(Port: 1, Fingerprint));
     }
 
     public async Task<Stream> FetchAsync(Source holder, FetchRequest request, CancellationToken cancellation)
@@ -24,7 +24,7 @@ internal sealed class MemoryNetwork : IValueNetwork
         var response = new MemoryStream();
         try
         {
-            if (!await server.RespondAsync(_fingerprint, request, response, cancellation))
+            if (!await server.RespondAsync(Fingerprint, request, response, cancellation))
                 throw new TransferException("does not know this host");
         }
         catch (HotStuffClientException)
@@ -38,7 +38,7 @@ internal sealed class MemoryNetwork : IValueNetwork
 
     public ValueTask DisposeAsync()
     {
-        Servers.TryRemove(_fingerprint, out _);
+        Servers.TryRemove(Fingerprint, out _);
         return ValueTask.CompletedTask;
     }
 }

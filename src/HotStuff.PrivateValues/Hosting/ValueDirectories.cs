@@ -17,6 +17,13 @@ internal sealed record ValueDirectories(string ContentRoot, string Data, string 
 
     public IEnumerable<string> InUse => Backup is null ? [Root] : [Root, Backup];
 
+    /// <summary>Whether the backup lacks the folder that this host has once made there. A mount point exists without its volume.</summary>
+    public bool IsBackupAway => Backup is not null && !Directory.Exists(Path.Combine(Backup, Chain))
+        && (!Directory.Exists(Backup) || NoteFile.Read(BackupNote) == Backup);
+
+    /// <summary>The file that names the backup directory, once this host has used it.</summary>
+    public string BackupNote => Path.Combine(Root, Chain, "backup");
+
     public static bool IsWithin(string path, string directory) =>
         path == directory || path.StartsWith(directory + Path.DirectorySeparatorChar, StringComparison.Ordinal);
 
@@ -86,7 +93,7 @@ internal sealed record ValueDirectories(string ContentRoot, string Data, string 
                 var shelf = new Shelf(files, Holder.FolderOf(self, sender), holder.Runtime);
                 if (takesErasures)
                     await check.InheritErasuresAsync(shelf, cancellation);
-                await check.CopyAsync(shelf, cancellation);
+                await check.CopyAsync(shelf, withUnknown: isAbandoned, cancellation);
                 if (isAbandoned)
                     await shelf.ClearAsync();
                 hasValues |= shelf.Names.Any();

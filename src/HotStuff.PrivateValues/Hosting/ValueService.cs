@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using HotStuff.Cluster;
-using HotStuff.Consensus;
 using HotStuff.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -50,7 +49,7 @@ internal sealed partial class ValueService : IHostedLifecycleService, IHealthChe
             if (!_hosted.IsInTest)
                 (files, _lock) = _hosted.OpenFiles();
             IValueNetwork network = _hosted.IsInTest ? new MemoryNetwork() : new HttpsNetwork(_hosted.Address, _hosted.HostsOf);
-            _holder = new Holder(_hosted.Client, files, network, _hosted.Hosts);
+            _holder = new Holder(_hosted.Client, files, network, _hosted.Hosts) { Grants = _hosted.IsInTest ? null : _hosted.NewGrants() };
             _started.TrySetResult(_holder);
         }
         catch (HotStuffException problem)
@@ -87,7 +86,7 @@ internal sealed partial class ValueService : IHostedLifecycleService, IHealthChe
         _host = new ValueHost(holder, synchronizer)
         {
             Warn = problem => LogProblem(_log, problem),
-            Polled = () => ShowHolders(synchronizer.Members),
+            Counters = () => _hosted.Node?.Counters,
         };
         _running = Task.Run(() => _host.RunAsync(_stopping.Token), CancellationToken.None);
     }
@@ -104,7 +103,7 @@ internal sealed partial class ValueService : IHostedLifecycleService, IHealthChe
     public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        Task.FromResult(_host?.Problems.ToList() is [_, ..] problems
+        Task.FromResult(_host?.Report.Problems is [_, ..] problems
             ? HealthCheckResult.Degraded(string.Join("; ", problems))
             : HealthCheckResult.Healthy());
 
@@ -125,14 +124,4 @@ internal sealed partial class ValueService : IHostedLifecycleService, IHealthChe
 
     [LoggerMessage(2, LogLevel.Warning, "private values: {Problem}")]
     private static partial void LogProblem(ILogger log, string problem);
-
-    private void ShowHolders(IEnumerable<Peer> members)
-    {
-        var holders = members.SelectMany(member => member.Contacts.Where(contact => MayHave(member, contact)));
-        _hosted.Node?.Counters.ValueHolders = [.. holders.Select(contact => new ReplicaId(contact.Replica!.Value))];
-
-        // No member may keep another's replica from being switched off.
-        bool MayHave(Peer member, Contact contact) =>
-            _hosted.Hosts.NodeOf(contact.Replica) is { } node && (node.Member ?? member.Id) == member.Id;
-    }
 }

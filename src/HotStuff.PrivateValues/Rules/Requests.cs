@@ -18,6 +18,8 @@ internal interface IValueRequest : IPartRequest
     object IPartRequest.Purpose => new UsePrivateValues();
 
     Allowance IPartRequest.Allowance => this is RegisterPrivateValues ? Allowance.Quota : Allowance.Unlimited;
+
+    int IPartRequest.Format => this is DropPrivateValues or ExpireDuePrivateValues ? 6 : 1;
 }
 
 /// <summary>Registers values of the caller. Readers are names or ids, or <c>*</c> for all members.</summary>
@@ -34,11 +36,18 @@ internal sealed record Rejection(Guid Id, PrivateValueProblem? Problem = null, s
 
 internal sealed record AcknowledgePrivateValues(string Sender, ImmutableArray<Guid> Ids) : ICommand, IValueRequest;
 
-/// <summary>From the sender, it erases the values everywhere. From a reader, it gives up that reader's copies.</summary>
+/// <summary>From the sender, it erases the values that no row holds. From a reader, it gives up that reader's copies.</summary>
 internal sealed record ErasePrivateValues(string Sender, ImmutableArray<Guid> Ids) : ICommand, IValueRequest;
+
+/// <summary>Gives up the caller's copies, even if it is the sender.</summary>
+internal sealed record DropPrivateValues(string Sender, ImmutableArray<Guid> Ids) : ICommand, IValueRequest;
+
+/// <summary>Erases some of the caller's values whose time has come, or removes their rows. Returns their number.</summary>
+internal sealed record ExpireDuePrivateValues(string Sender) : ICommand<int>, IValueRequest;
 
 internal sealed record ConfirmPrivateErasures(string Sender, ImmutableArray<Guid> Ids) : ICommand, IValueRequest;
 
+/// <summary>See <see cref="PackTimers"/>.</summary>
 [TimerOnly]
 internal sealed record ExpirePrivateValues(string Sender, Guid Pack) : ICommand, IValueRequest;
 
@@ -61,8 +70,8 @@ internal sealed record Overview(string Self, ImmutableArray<Peer> Members, Immut
 
 internal sealed record Peer(string Id, string Name, ImmutableArray<Contact> Contacts);
 
-/// <summary>The caller's queues for a sender that are not empty.</summary>
-internal sealed record Backlog(string Sender, ImmutableArray<Work> Queues);
+/// <summary>The caller's queues for a sender that are not empty, and when to send <see cref="ExpireDuePrivateValues"/>.</summary>
+internal sealed record Backlog(string Sender, ImmutableArray<Work> Queues, long? Due = null);
 
 internal sealed record GetPrivateValues(string Sender, ImmutableArray<Guid> Ids) : IQuery<FoundValues>, IValueRequest;
 

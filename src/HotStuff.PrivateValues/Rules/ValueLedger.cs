@@ -1,253 +1,146 @@
-using HotStuff.Consensus;
 using HotStuff.StateMachine;
 
 namespace HotStuff.PrivateValues;
 
-/// <summary>What a member holds of one sender, and the lengths of its queues.</summary>
-internal sealed record Account(long Values, long Bytes, long[] Queued);
-
 /// <summary>
-/// The entries of private values in the replicated state (docs/internals/private-values.md). They are no rows of a table, so they stay out
-/// of the change feed and of copies.
+/// The records of private values in the replicated state (docs/internals/private-values.md). They are no rows of a table, so they stay out
+/// of the change feed and of copies. <see cref="Format5Ledger"/> overrides what typed format 5 does differently.
 /// </summary>
-internal sealed class ValueLedger(TypedStateMachine machine)
+internal class ValueLedger(TypedStateMachine machine, Func<int, ReaderShare> shareIn)
 {
     /// <summary>How long a value is kept that no command has used.</summary>
-    public const long UnusedMilliseconds = 24 * 60 * 60 * 1000;
+    public const long UnusedMilliseconds = StoredResponses.Day;
 
-    // The row of an erased value waits this long for confirmations. A holder that returns later deletes what the chain does not know.
-    private const long ErasedMilliseconds = 30 * UnusedMilliseconds;
+    /// <summary>How long the row of an erased value waits for confirmations.</summary>
+    protected const long ErasedMilliseconds = 30 * StoredResponses.Day;
 
-    private enum Kind : byte
+    private const int MaxCached = 16;
+
+    public HolderQueues Queues { get; } = new(machine.State.Tables);
+
+    public long Now => State.Clock.Time;
+
+    protected MachineState State => machine.State;
+
+    protected PackTimers Timers { get; } = new(machine);
+
+    private CommandStore Entries => State.Tables;
+
+    /// <summary>A value whose time has come is erased, although only a later command records that.</summary>
+    public ValueRow? Find(string sender, Guid id) =>
+        Ids.IsMember(sender) && Entries.Find(LedgerKeys.Row(sender, id)) is { } bytes ? Read(bytes) : null;
+
+    /// <summary>Finds and encodes rows for a query. A host checks all of its values, which must not fill the replicas' cache.</summary>
+    public IEnumerable<byte[]> FindEncoded(string sender, ImmutableArray<Guid> ids)
     {
-        Account = (byte)'a',
-        Contact = (byte)'c',
-        Queue = (byte)'q',
-        Request = (byte)'r',
-        Timer = (byte)'t',
-        Row = (byte)'v',
-    }
-
-    public long Now => machine.State.Clock.Time;
-
-    private CommandStore Entries => machine.State.Tables;
-
-    public byte[]? FindEncoded(string sender, Guid id) => Ids.IsMember(sender) ? Entries.Find(Key(Kind.Row, sender, id)) : null;
-
-    public ValueRow? Find(string sender, Guid id) => FindEncoded(sender, id) is { } bytes ? ValueRow.Read(bytes) : null;
-
-    public Guid? FindRequest(string sender, byte[] request) =>
-        Entries.Find([.. Key(Kind.Request, sender), .. request]) is { } id ? Ids.Read(id) : null;
-
-    public IEnumerable<ValueRow> RowsOf(string sender, Guid? after) =>
-        Scan(Key(Kind.Row, sender), after).Select(entry => ValueRow.Read(entry.Value));
-
-    public IEnumerable<Guid> QueueOf(string holder, string sender, Work queue, Guid? after)
-    {
-        var prefix = QueueKey(holder, sender, queue);
-        var start = Ids.PackOf(after ?? Guid.Empty);
-        foreach (var (key, bits) in Entries.Scan([.. prefix, .. Ids.BytesOf(start)], KeyValueCommand.EndOf(prefix)))
+        using var pass = ids.Length > MaxCached ? State.Store.Entries.OpenPass() : null;
+        var (end, isValid) = (KeyValueCommand.EndOf(LedgerKeys.Row(sender)), false);
+        foreach (var key in ids.Select(id => LedgerKeys.Row(sender, id)))
         {
-            var pack = Ids.Read(key.AsSpan(prefix.Length));
-            for (var index = after is { } last && pack == start ? Ids.IndexOf(last) + 1 : 0; index < Ids.PerPack; index++)
-            {
-                if ((bits[index / 8] & (1 << (index % 8))) != 0)
-                    yield return Ids.InPack(pack, index);
-            }
+            // The values of a pack follow each other.
+            if (isValid)
+                pass!.Next();
+            if (!(isValid && pass!.IsValid && pass.Key.SequenceEqual(key)))
+                pass?.Seek(key, end);
+            isValid = pass is { IsValid: true };
+            if ((pass is null ? Entries.Find(key) : isValid && pass.Key.SequenceEqual(key) ? pass.Value.ToArray() : null) is { } bytes)
+                yield return IsDue(ValueRow.DueIn(bytes)) ? Read(bytes).ToBytes() : bytes;
         }
     }
 
-    public IEnumerable<(string Sender, Account Account)> AccountsOf(string holder) => Scan(Key(Kind.Account, holder), after: null)
-        .Select(entry => (Convert.ToHexStringLower(entry.Key.AsSpan(^Ids.MemberBytes)), ReadAccount(entry.Value)));
-
-    public Account AccountOf(string holder, string sender) => ReadAccount(Entries.Find(AccountKey(holder, sender)));
-
-    public ImmutableArray<Contact> ContactsOf(string member) => ContactList.Read(Entries.Find(Key(Kind.Contact, member)));
-
-    public void SetContacts(string member, IEnumerable<Contact> all) => Entries.Put(Key(Kind.Contact, member), ContactList.ToBytes(all));
-
-    /// <summary>Adds a row whose holders are all <see cref="HolderState.Done"/>.</summary>
-    public void Add(ValueRow row)
+    /// <summary>Lists rows for a query, past the cache.</summary>
+    public IEnumerable<ValueRow> RowsOf(string sender, Guid? after)
     {
-        for (var i = 0; i < row.Holders.Length; i++)
-            Move(row, i, i == 0 ? HolderState.Holding : HolderState.Awaiting);
-        if (row.Request.Length > 0)
-            Entries.Put([.. Key(Kind.Request, row.Sender), .. row.Request], Ids.BytesOf(row.Id));
-        Save(row);
-        WakeBy(row.Sender, Ids.PackOf(row.Id), row.Due);
+        using var pass = State.Store.Entries.OpenPass();
+        var all = LedgerKeys.Row(sender);
+        for (pass.Seek(after is { } id ? [.. LedgerKeys.Row(sender, id), 0] : all, KeyValueCommand.EndOf(all)); pass.IsValid; pass.Next())
+            yield return Read(pass.Value);
     }
 
-    /// <summary>Keeps a value until its time of erasure. The pack's timer may then run early, and set itself again.</summary>
-    public void Keep(ValueRow row)
+    public Guid? FindRequest(string sender, byte[] digest) =>
+        Entries.Find(LedgerKeys.Request(sender, digest)) is { } id ? Ids.Read(id) : null;
+
+    public ImmutableArray<Contact> ContactsOf(string member) => ContactList.Read(Entries.Find(LedgerKeys.Contacts(member)));
+
+    public void SetContacts(string member, IEnumerable<Contact> all) => Entries.Put(LedgerKeys.Contacts(member), ContactList.ToBytes(all));
+
+    /// <summary>Null if the sender's share at a reader has room for a value.</summary>
+    public string? WhyFull(string reader, string sender, int length)
     {
-        if (row.Due == row.EraseAt)
+        var (share, held) = (shareIn(State.Version), Queues.AccountOf(reader, sender));
+        return held.Values < share.Values && held.Bytes + length <= share.Bytes ? null : FormattableString.Invariant(
+            $"{State.Owners.Find(reader)!.Name} holds at most {share.Values} values and {share.Bytes} bytes of one sender")
+            + ": erase some, or raise the share";
+    }
+
+    /// <summary>Stores a new or changed row, or removes it if nothing needs it any more. The holders' queues follow.</summary>
+    public void Save(ValueRow row) => Replace(row, Settle(row));
+
+    /// <summary>Runs the timer of a pack that was shared in typed format 5. The holders then watch the times of its values.</summary>
+    public virtual void RunTimer(string sender, Guid pack)
+    {
+        Timers.Forget(sender, pack);
+        RowsOfPack(sender, pack).ToList().ForEach(Save);
+    }
+
+    protected virtual bool IsDue(long time) => State.HasPassed(time);
+
+    /// <summary>Draws the consequences of a change. Null removes the row.</summary>
+    protected virtual ValueRow? Settle(ValueRow row)
+    {
+        if (!row.Has(HolderState.Awaiting))
+            row = row.Moved(HolderState.Handing, HolderState.Erasing);
+        if (row is { Stage: Stage.Stored, Rows: 0 } || !(row.Has(HolderState.Awaiting) || row.Has(HolderState.Holding)))
+            row = row.Erased();
+        if (!row.IsErased)
+            return row.HasTail ? row : row with { HasTail = true };
+
+        // A retry of the share must find the row for as long as its command has a stored response.
+        var retried = row.Request.Length == 0 ? Now : State.Retention.AllExpired;
+        row = row with { HasTail = true, Due = row.Origin!.IsErased ? row.Due : Math.Max(Now + ErasedMilliseconds, retried) };
+        if (row.Due > Now && row.Has(HolderState.Erasing))
+            return row;
+        // While the service's rows name the value, no other value may get its id.
+        var due = row.Rows > 0 ? ValueRow.Never : Math.Min(row.Due, retried);
+        return due > Now ? row.Moved(HolderState.Erasing, HolderState.Done) with { Due = due } : null;
+    }
+
+    protected virtual bool IsMoved(ValueRow? before, ValueRow? after, int holder) => Place.Of(before, holder) != Place.Of(after, holder);
+
+    protected virtual void Replace(ValueRow row, ValueRow? after)
+    {
+        for (var i = 0; i < row.Holders.Length; i++)
+        {
+            if (IsMoved(row.Origin, after, i))
+                Queues.Move(row.Holders[i].Member, row, Place.Of(row.Origin, i), Place.Of(after, i));
+        }
+
+        if (after is not null)
+        {
+            Entries.Put(LedgerKeys.Row(row.Sender, row.Id), after.ToBytes());
+            if (row is { Origin: null, Request.Length: > 0 })
+                Entries.Put(LedgerKeys.Request(row.Sender, row.Request), Ids.BytesOf(row.Id));
             return;
-        row.Due = row.EraseAt;
-        Save(row);
-    }
-
-    public void Change(ValueRow row, int holder, HolderState state)
-    {
-        Move(row, holder, state);
-        if (row.IsErased && Array.TrueForAll(row.Holders, one => one.State == HolderState.Done))
-        {
-            if (row.Request.Length == 0)
-            {
-                Remove(row);
-                return;
-            }
-
-            // Without its row, a retry of the request would share the erased bytes again.
-            row.Due = Math.Min(row.Due, Now + UnusedMilliseconds);
-            WakeBy(row.Sender, Ids.PackOf(row.Id), row.Due);
         }
 
-        Save(row);
-    }
-
-    public void Erase(ValueRow row)
-    {
-        if (row.IsErased)
-            return;
-        for (var i = 0; i < row.Holders.Length; i++)
-        {
-            if (row.Holders[i].State != HolderState.Done)
-                Move(row, i, HolderState.Erasing);
-        }
-
-        (row.IsErased, row.Due) = (true, Now + ErasedMilliseconds);
-        Save(row);
-        WakeBy(row.Sender, Ids.PackOf(row.Id), row.Due);
-    }
-
-    /// <summary>Runs the timer of a pack.</summary>
-    public void Expire(string sender, Guid pack)
-    {
-        Entries.Delete(Key(Kind.Timer, sender, pack));
-        var next = ValueRow.Never;
-        foreach (var row in RowsOfPack(sender, pack).Select(entry => ValueRow.Read(entry.Value)).ToList())
-        {
-            if (row.Due > Now)
-                next = Math.Min(next, row.Due);
-            else if (row.IsErased)
-                Remove(row);
-            else
-                Erase(row);
-        }
-
-        WakeBy(sender, pack, next);
-    }
-
-    private static byte[] Key(Kind kind, string member) => [0, (byte)OwnEntry.PrivateValue, (byte)kind, .. Convert.FromHexString(member)];
-
-    private static byte[] Key(Kind kind, string member, Guid id) => [.. Key(kind, member), .. Ids.BytesOf(id)];
-
-    private static byte[] AccountKey(string holder, string sender) => [.. Key(Kind.Account, holder), .. Convert.FromHexString(sender)];
-
-    private static byte[] QueueKey(string holder, string sender, Work queue) =>
-        [.. Key(Kind.Queue, holder), .. Convert.FromHexString(sender), (byte)queue];
-
-    private static Account ReadAccount(byte[]? bytes)
-    {
-        // A reader returns 0 after the end of its bytes.
-        var reader = new CanonicalReader(bytes);
-        return new Account(reader.Int64(), reader.Int64(), [reader.Int64(), reader.Int64(), reader.Int64()]);
-    }
-
-    private static Work? QueueFor(ValueRow row, HolderState state) => state switch
-    {
-        HolderState.Awaiting => row.Length <= ValueRow.SmallBytes ? Work.FetchSmall : Work.FetchLarge,
-        HolderState.Erasing => Work.Erase,
-        _ => null,
-    };
-
-    private IEnumerable<KeyValuePair<byte[], byte[]>> Scan(byte[] prefix, Guid? after) =>
-        Entries.Scan(after is { } id ? [.. prefix, .. Ids.BytesOf(id), 0] : prefix, KeyValueCommand.EndOf(prefix));
-
-    private IEnumerable<KeyValuePair<byte[], byte[]>> RowsOfPack(string sender, Guid pack) =>
-        Scan(Key(Kind.Row, sender, pack)[..^1], after: null);
-
-    private void Save(ValueRow row) => Entries.Put(Key(Kind.Row, row.Sender, row.Id), row.ToBytes());
-
-    /// <summary>Changes a holder's state in the row, its queues and its account. The caller saves the row.</summary>
-    private void Move(ValueRow row, int index, HolderState state)
-    {
-        var (holder, before) = row.Holders[index];
-        row.Holders[index].State = state;
-        var key = AccountKey(holder, row.Sender);
-        var (values, bytes, queued) = ReadAccount(Entries.Find(key));
-        if (QueueFor(row, before) is { } left)
-        {
-            Toggle(QueueKey(holder, row.Sender, left), row.Id);
-            queued[(int)left]--;
-        }
-
-        if (QueueFor(row, state) is { } entered)
-        {
-            Toggle(QueueKey(holder, row.Sender, entered), row.Id);
-            queued[(int)entered]++;
-        }
-
-        // An erasure frees the share at once. Otherwise a reader that confirms nothing could block the values for all members.
-        var added = (state <= HolderState.Holding ? 1 : 0) - (before <= HolderState.Holding ? 1 : 0);
-        Span<byte> account = stackalloc byte[5 * 8];
-        var writer = new CanonicalWriter(account);
-        writer.Int64(values + added);
-        writer.Int64(bytes + (added * row.Length));
-        foreach (var count in queued)
-            writer.Int64(count);
-        Entries.Put(key, account);
-    }
-
-    /// <summary>Adds an id to a queue, or removes it. A queue has one entry for each pack, with a bit for each value.</summary>
-    private void Toggle(byte[] queue, Guid id)
-    {
-        byte[] key = [.. queue, .. Ids.BytesOf(Ids.PackOf(id))];
-        var (bits, index) = (Entries.Find(key) ?? new byte[Ids.PerPack / 8], Ids.IndexOf(id));
-        bits[index / 8] ^= (byte)(1 << (index % 8));
-        if (bits.AsSpan().ContainsAnyExcept((byte)0))
-            Entries.Put(key, bits);
-        else
-            Entries.Delete(key);
-    }
-
-    private void Remove(ValueRow row)
-    {
-        for (var i = 0; i < row.Holders.Length; i++)
-        {
-            if (row.Holders[i].State != HolderState.Done)
-                Move(row, i, HolderState.Done);
-        }
-
+        Entries.Delete(LedgerKeys.Row(row.Sender, row.Id));
         if (row.Request.Length > 0)
-            Entries.Delete([.. Key(Kind.Request, row.Sender), .. row.Request]);
-        Entries.Delete(Key(Kind.Row, row.Sender, row.Id));
+            Entries.Delete(LedgerKeys.Request(row.Sender, row.Request));
         var pack = Ids.PackOf(row.Id);
-        var hasMore = Entries.Contains(Key(Kind.Row, row.Sender, Ids.InPack(pack, Ids.IndexOf(row.Id) + 1)));
-        if (hasMore || RowsOfPack(row.Sender, pack).Any() || TimerOf(row.Sender, pack) is not { } timer)
-            return;
-        machine.TimerQueue.Cancel(timer);
-        Entries.Delete(Key(Kind.Timer, row.Sender, pack));
+        var hasMore = Entries.Contains(LedgerKeys.Row(row.Sender, Ids.InPack(pack, Ids.IndexOf(row.Id) + 1)));
+        if (!hasMore && Timers.Find(row.Sender, pack) is not null && !RowsOfPack(row.Sender, pack).Any())
+            Timers.Cancel(row.Sender, pack);
     }
 
-    private TimerId? TimerOf(string sender, Guid pack)
+    protected IEnumerable<ValueRow> RowsOfPack(string sender, Guid pack)
     {
-        if (Entries.Find(Key(Kind.Timer, sender, pack)) is not { } bytes)
-            return null;
-        var reader = new CanonicalReader(bytes);
-        return new TimerId(DateTimeOffset.FromUnixTimeMilliseconds(reader.Int64()), reader.Int64());
+        var prefix = LedgerKeys.Row(sender, pack)[..^1];
+        return Entries.Scan(prefix, KeyValueCommand.EndOf(prefix)).Select(entry => Read(entry.Value));
     }
 
-    /// <summary>Makes the pack's timer run at this time or earlier.</summary>
-    private void WakeBy(string sender, Guid pack, long time)
+    private ValueRow Read(ReadOnlySpan<byte> bytes)
     {
-        var earlier = TimerOf(sender, pack);
-        if (time >= (earlier?.Due.ToUnixTimeMilliseconds() ?? ValueRow.Never))
-            return;
-        if (earlier is not null)
-            machine.TimerQueue.Cancel(earlier);
-        var (due, number) = machine.TimerQueue.AddCancelable(
-            DateTimeOffset.FromUnixTimeMilliseconds(time), new ExpirePrivateValues(sender, pack));
-        Entries.Put(Key(Kind.Timer, sender, pack), [.. OwnKeys.BytesOf(due.ToUnixTimeMilliseconds()), .. OwnKeys.BytesOf(number)]);
+        var row = ValueRow.Read(bytes);
+        return (!row.IsErased && IsDue(row.Due) ? row.Erased() : row) with { Origin = row };
     }
 }

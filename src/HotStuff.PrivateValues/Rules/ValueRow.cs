@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using HotStuff.Consensus;
 
 namespace HotStuff.PrivateValues;
@@ -12,16 +13,42 @@ internal enum HolderState : byte
     /// <summary>It must delete the value, and confirm that.</summary>
     Erasing = 2,
     Done = 3,
+
+    /// <summary>The sender has named it, but no command with the value has succeeded.</summary>
+    Named = 4,
+
+    /// <summary>The rules have revoked it. It may be the only holder, so it keeps the value while a reader awaits it.</summary>
+    Handing = 5,
+}
+
+/// <summary>What decides a value's lifetime, besides an erasure and its time. The numbers are stored.</summary>
+internal enum Stage : byte
+{
+    /// <summary>It was shared in typed format 5, so nobody knows which rows hold it.</summary>
+    Untracked = 0,
+
+    /// <summary>No command with it has succeeded.</summary>
+    Registered = 1,
+
+    /// <summary>No row has ever held it, so it has a time of erasure.</summary>
+    Released = 2,
+
+    /// <summary>It lives while a row holds it.</summary>
+    Stored = 3,
 }
 
 /// <summary>The chain's record of a value. Times are Unix milliseconds.</summary>
-internal sealed class ValueRow
+internal sealed record ValueRow
 {
     public const long Never = long.MaxValue;
     public const int CommitmentBytes = 32;
 
     /// <summary>Values up to this size share their pack's file, and do not wait behind larger ones.</summary>
     public const int SmallBytes = 8 * 1024;
+
+    private const int DueAt = Ids.Bytes + CommitmentBytes + 4 + 8;
+    private const int HolderBytes = Ids.MemberBytes + 1;
+    private const int TailBytes = 1 + 1 + 4;
 
     public required Guid Id { get; init; }
 
@@ -32,44 +59,71 @@ internal sealed class ValueRow
     public required long EraseAt { get; init; }
 
     /// <summary>When the value is erased, which is earlier while no command has used it. After that, when the row is removed.</summary>
-    public required long Due { get; set; }
+    public required long Due { get; init; }
 
-    public bool IsErased { get; set; }
+    public bool IsErased { get; init; }
 
     /// <summary>The digest of the request identifier; empty for none.</summary>
     public required byte[] Request { get; init; }
 
-    /// <summary>The sender, and then the readers.</summary>
-    public required (string Member, HolderState State)[] Holders { get; init; }
+    /// <summary>The sender, the readers that it has named, and then those that the rules have added.</summary>
+    public required ImmutableArray<(string Member, HolderState State)> Holders { get; init; }
+
+    /// <summary>Whether typed format 6 has written it. Otherwise its encoding ends here, and a timer watches its due time.</summary>
+    public bool HasTail { get; init; }
+
+    public Stage Stage { get; init; }
+
+    public required int NamedReaders { get; init; }
+
+    /// <summary>The number of the service's rows that hold it.</summary>
+    public int Rows { get; init; }
+
+    /// <summary>The row as the ledger has found it; null for a new one. It is not stored.</summary>
+    public ValueRow? Origin { get; init; }
 
     public string Sender => Holders[0].Member;
 
     public static PrivateValueStatus StatusOf(ValueRow? row) => row is null
         ? new(IsErased: true, [], [])
-        : new(row.IsErased, row.MembersIn(HolderState.Awaiting), row.MembersIn(HolderState.Holding, HolderState.Erasing));
+        : new(
+            row.IsErased,
+            row.IsErased ? [] : row.MembersIn(HolderState.Awaiting, HolderState.Named),
+            row.MembersIn(HolderState.Holding, HolderState.Handing, HolderState.Erasing));
+
+    public static long DueIn(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadInt64BigEndian(bytes[DueAt..]);
 
     public static ValueRow Read(ReadOnlySpan<byte> bytes)
     {
         var reader = new CanonicalReader(bytes);
-        var row = new ValueRow
+        var (id, commitment) = (Ids.Read(reader.Take(Ids.Bytes)), reader.Take(CommitmentBytes).ToArray());
+        var (length, eraseAt, due, isErased) = (reader.Int32(), reader.Int64(), reader.Int64(), reader.Byte() != 0);
+        var request = reader.Take(reader.Byte()).ToArray();
+        var holders = ImmutableArray.CreateBuilder<(string, HolderState)>(reader.Remaining / HolderBytes);
+        while (reader.Remaining >= HolderBytes)
+            holders.Add((Convert.ToHexStringLower(reader.Take(Ids.MemberBytes)), (HolderState)reader.Byte()));
+        var hasTail = reader.Remaining > 0;
+        // A reader returns 0 after the end of its bytes.
+        return new ValueRow
         {
-            Id = Ids.Read(reader.Take(Ids.Bytes)),
-            Commitment = reader.Take(CommitmentBytes).ToArray(),
-            Length = reader.Int32(),
-            EraseAt = reader.Int64(),
-            Due = reader.Int64(),
-            IsErased = reader.Byte() != 0,
-            Request = reader.Take(reader.Byte()).ToArray(),
-            Holders = new (string, HolderState)[reader.Remaining / (Ids.MemberBytes + 1)],
+            Id = id,
+            Commitment = commitment,
+            Length = length,
+            EraseAt = eraseAt,
+            Due = due,
+            IsErased = isErased,
+            Request = request,
+            HasTail = hasTail,
+            Stage = (Stage)reader.Byte(),
+            NamedReaders = hasTail ? reader.Byte() : holders.Count - 1,
+            Rows = reader.Int32(),
+            Holders = holders.MoveToImmutable(),
         };
-        for (var i = 0; i < row.Holders.Length; i++)
-            row.Holders[i] = (Convert.ToHexStringLower(reader.Take(Ids.MemberBytes)), (HolderState)reader.Byte());
-        return row;
     }
 
     public byte[] ToBytes()
     {
-        var bytes = new byte[Ids.Bytes + CommitmentBytes + 4 + 8 + 8 + 1 + 1 + Request.Length + (Holders.Length * (Ids.MemberBytes + 1))];
+        var bytes = new byte[DueAt + 8 + 1 + 1 + Request.Length + (Holders.Length * HolderBytes) + (HasTail ? TailBytes : 0)];
         var writer = new CanonicalWriter(bytes);
         writer.Bytes(Ids.BytesOf(Id));
         writer.Bytes(Commitment);
@@ -85,24 +139,65 @@ internal sealed class ValueRow
             writer.Byte((byte)state);
         }
 
+        if (!HasTail)
+            return bytes;
+        writer.Byte((byte)Stage);
+        writer.Byte((byte)NamedReaders);
+        writer.Int32(Rows);
         return bytes;
     }
 
-    /// <summary>The member's position among the <see cref="Holders"/>, or -1.</summary>
-    public int IndexOf(string member) => Array.FindIndex(Holders, holder => holder.Member == member);
-
+    /// <summary>Null for a member that has never been named or granted the value.</summary>
     public HolderState? StateOf(string member) => IndexOf(member) is >= 0 and var index ? Holders[index].State : null;
 
-    /// <summary>Whether the member may have the value.</summary>
+    /// <summary>Whether the member may fetch and open the value.</summary>
     public bool IsFor(string member) => StateOf(member) is HolderState.Awaiting or HolderState.Holding;
+
+    /// <summary>Whether the member says that it has the value, and must deliver it.</summary>
+    public bool IsAt(string member) => StateOf(member) is HolderState.Holding or HolderState.Handing;
+
+    /// <summary>Whether the member's copy has been erased or revoked.</summary>
+    public bool HasEndedFor(string member) => StateOf(member) is HolderState.Erasing or HolderState.Done;
+
+    /// <summary>Whether the chain has ever let the member have the value.</summary>
+    public bool Knows(string member) => StateOf(member) is not (null or HolderState.Named);
+
+    public bool Has(HolderState state) => Holders.Any(holder => holder.State == state);
+
+    /// <summary>Sets a member's state, and adds the member if it is new.</summary>
+    public ValueRow With(string member, HolderState state) =>
+        this with { Holders = IndexOf(member) is >= 0 and var at ? Holders.SetItem(at, (member, state)) : Holders.Add((member, state)) };
+
+    public ValueRow Moved(HolderState from, HolderState to) => Has(from)
+        ? this with { Holders = ImmutableArray.CreateRange(Holders, holder => holder.State == from ? (holder.Member, to) : holder) }
+        : this;
+
+    /// <summary>Lets the readers have the value, and keeps it beyond its first day.</summary>
+    public ValueRow Released(Stage stage) =>
+        IsErased ? this with { Stage = stage } : Moved(HolderState.Named, HolderState.Awaiting) with { Stage = stage, Due = EraseAt };
+
+    public ValueRow Erased() => this with
+    {
+        IsErased = true,
+        Holders = ImmutableArray.CreateRange(
+            Holders, holder => holder.State is HolderState.Done or HolderState.Named ? holder : (holder.Member, HolderState.Erasing)),
+    };
 
     public PrivateValue ToValue() => new(
         Id,
         Sender,
-        [.. Holders.Skip(1).Select(holder => holder.Member)],
+        ImmutableArray.CreateRange(Holders, 1, NamedReaders, holder => holder.Member),
         Length,
         Convert.ToHexStringLower(Commitment),
         EraseAt == Never ? null : DateTimeOffset.FromUnixTimeMilliseconds(EraseAt));
+
+    private int IndexOf(string member)
+    {
+        var index = Holders.Length - 1;
+        while (index >= 0 && Holders[index].Member != member)
+            index--;
+        return index;
+    }
 
     private ImmutableArray<string> MembersIn(params HolderState[] states) =>
         [.. Holders.Where(holder => states.Contains(holder.State)).Select(holder => holder.Member)];

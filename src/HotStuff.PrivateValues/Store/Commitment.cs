@@ -20,9 +20,12 @@ internal static class Commitment
         return hash.GetHashAndReset();
     }
 
-    /// <summary>Copies salt and value up to the end of the source or a limit, and reports each chunk's size.</summary>
+    public static bool Matches(ValueRow row, ReadOnlySpan<byte> salted) =>
+        Of(row.Sender, row.Id, salted).AsSpan().SequenceEqual(row.Commitment);
+
+    /// <summary>Copies salt and value up to the end of the source or a limit.</summary>
     public static async Task<(byte[] Commitment, long Length)> CopyAsync(
-        IncrementalHash hash, Stream from, Stream to, long limit, Action<int>? copied, CancellationToken cancellation)
+        IncrementalHash hash, Stream from, Stream to, long limit, CancellationToken cancellation)
     {
         var buffer = ArrayPool<byte>.Shared.Rent(ChunkBytes);
         try
@@ -37,7 +40,6 @@ internal static class Commitment
                 hash.AppendData(buffer, 0, read);
                 await to.WriteAsync(buffer.AsMemory(0, read), cancellation);
                 length += read;
-                copied?.Invoke(read);
             }
 
             return (hash.GetHashAndReset(), length);

@@ -3,6 +3,9 @@ namespace HotStuff.PrivateValues;
 /// <summary>Folders of files that are replaced as a whole. Callers serialize the changes of each folder. Methods may block.</summary>
 internal interface IValueFiles
 {
+    /// <summary>False if the volume is so full that a new value could leave no room for an erasure, or for a replica beside it.</summary>
+    bool HasRoom => true;
+
     IEnumerable<string> Folders();
 
     IEnumerable<string> List(string folder);
@@ -17,6 +20,9 @@ internal interface IValueFiles
 
     /// <summary>Durably appends ids to a file, after removing a torn one at its end. Returns the file's length.</summary>
     long AppendIds(string folder, string name, byte[] ids);
+
+    /// <summary>Durably overwrites a part of a file with zeros, which usually needs no free space.</summary>
+    void Wipe(string folder, string name, long start, int length);
 
     void Delete(string folder, string name);
 

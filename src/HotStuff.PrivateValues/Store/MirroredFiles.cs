@@ -15,10 +15,19 @@ internal sealed class MirroredFiles(IValueFiles own, IValueFiles backup, Action<
     /// <summary>Called with the folder whose copy has missed a change.</summary>
     public Action<string>? Missed { get; set; }
 
+    public bool HasRoom => own.HasRoom;
+
     public IValueFiles OpenBackup(string folder)
     {
         prepare(folder);
         return backup;
+    }
+
+    /// <summary>Makes a change on each side by itself, so that a failure of one does not keep it from the other.</summary>
+    public void OnEachSide(string folder, Action<IValueFiles> change)
+    {
+        Try(folder, () => change(backup));
+        change(own);
     }
 
     public IEnumerable<string> Folders() => own.Folders();
@@ -40,17 +49,11 @@ internal sealed class MirroredFiles(IValueFiles own, IValueFiles backup, Action<
         return length;
     }
 
-    public void Delete(string folder, string name)
-    {
-        own.Delete(folder, name);
-        Try(folder, () => backup.Delete(folder, name));
-    }
+    public void Wipe(string folder, string name, long start, int length) => own.Wipe(folder, name, start, length);
 
-    public void Flush(string folder)
-    {
-        own.Flush(folder);
-        Try(folder, () => backup.Flush(folder));
-    }
+    public void Delete(string folder, string name) => OnEachSide(folder, side => side.Delete(folder, name));
+
+    public void Flush(string folder) => OnEachSide(folder, side => side.Flush(folder));
 
     /// <summary>The files that only one side has, or that differ.</summary>
     public IEnumerable<string> Unequal(string folder)

@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-
 namespace HotStuff.PrivateValues;
 
 /// <summary>
@@ -10,17 +8,20 @@ internal sealed class Shelf(IValueFiles files, string folder, HostRuntime runtim
 {
     private const string PackSuffix = ".pack";
     private const string ValueSuffix = ".value";
-    private const string HistoryFile = "history";
 
-    // Two logs take turns, which keeps at least the last million erasures.
-    private const int MaxLogBytes = 16 * 1024 * 1024;
-    private static readonly string[] Logs = ["erased-0", "erased-1"];
-
+    private readonly IdLog _erased = new(folder, "erased");
+    private readonly IdLog _revoked = new(folder, "revoked");
     private readonly Turns _changing = new();
     private long _nextErasure = long.MinValue;
 
     /// <summary>The names of the files with values.</summary>
     public IEnumerable<string> Names => files.List(folder).Where(IsValueFile);
+
+    public IEnumerable<FileEntry> Entries => Names.SelectMany(EntriesOf);
+
+    private MirroredFiles? Mirror => files as MirroredFiles;
+
+    private Shelf? Backup => Mirror is { } mirrored ? new Shelf(mirrored.OpenBackup(folder), folder, runtime) : null;
 
     public static bool IsValueFile(string name) =>
         name.EndsWith(PackSuffix, StringComparison.Ordinal) || name.EndsWith(ValueSuffix, StringComparison.Ordinal);
@@ -29,10 +30,10 @@ internal sealed class Shelf(IValueFiles files, string folder, HostRuntime runtim
 
     public ValueFile Open(string name) => new(files.Open(folder, name));
 
-    /// <summary>The folder's copy; null without a backup.</summary>
-    public Shelf? OpenBackup() => files is MirroredFiles mirrored ? new Shelf(mirrored.OpenBackup(folder), folder, runtime) : null;
-
-    public DateTimeOffset WrittenAt(string name) => files.StampOf(folder, name)?.WrittenAt ?? default;
+    /// <summary>The values that only the backup has. It has missed their removal, or this folder has lost them.</summary>
+    /// <exception cref="IOException">The backup cannot be used.</exception>
+    public IEnumerable<FileEntry> OnlyInBackup() => Backup is not { } backup ? [] : Mirror!.Unequal(folder).Where(IsValueFile).ToList()
+        .SelectMany(name => backup.EntriesOf(name).ExceptBy(EntriesOf(name).Select(entry => entry.Id), entry => entry.Id));
 
     /// <summary>The ids that no file has, whatever their length.</summary>
     public List<Guid> Lacking(IEnumerable<Guid> ids) => [.. ids.GroupBy(PackName).SelectMany(pack =>
@@ -50,6 +51,7 @@ internal sealed class Shelf(IValueFiles files, string folder, HostRuntime runtim
     /// <summary>Begins the file of a large value. The caller writes the salt and the bytes.</summary>
     public IDraft CreateDraft()
     {
+        RequireRoom();
         var draft = files.CreateDraft();
         draft.Stream.Position = ValueFile.StartOfSingle;
         return draft;
@@ -65,15 +67,21 @@ internal sealed class Shelf(IValueFiles files, string folder, HostRuntime runtim
 
     public Task AddAsync(IReadOnlyList<(FileEntry Entry, byte[] Salted)> small) => small.Count == 0 ? Task.CompletedTask : ChangeAsync(() =>
     {
+        RequireRoom();
         foreach (var pack in small.GroupBy(value => PackName(value.Entry.Id)))
-            Rewrite(pack.Key, [.. pack.Select(value => value.Entry.Id)], [.. pack]);
+        {
+            if (Mirror is { } mirrored && EntriesOf(pack.Key).Count == 0)
+                mirrored.Import(folder, pack.Key);
+            Rewrite(files, pack.Key, [.. pack.Select(value => value.Entry.Id)], [.. pack]);
+        }
+
         _nextErasure = Math.Min(_nextErasure, small.Min(value => value.Entry.EraseAt));
     });
 
-    /// <summary>Copies those of the values that another folder's file has.</summary>
-    public async Task AddAsync(ValueFile file, IEnumerable<ValueRow> rows)
+    /// <summary>Copies values of another folder's file.</summary>
+    public async Task AddAsync(ValueFile file, IEnumerable<FileEntry> entries)
     {
-        var bySize = rows.Where(file.Has).Select(FileEntry.Of).ToLookup(entry => entry.Length <= ValueRow.SmallBytes);
+        var bySize = entries.ToLookup(entry => entry.Length <= ValueRow.SmallBytes);
         await AddAsync([.. bySize[true].Select(entry => (entry, file.ReadSalted(entry.Id)))]);
         foreach (var entry in bySize[false])
         {
@@ -87,13 +95,13 @@ internal sealed class Shelf(IValueFiles files, string folder, HostRuntime runtim
 
     public Task RemoveAsync(IReadOnlyCollection<Guid> ids) => ids.Count == 0 ? Task.CompletedTask : ChangeAsync(() => Remove(ids));
 
-    /// <summary>Removes values, and remembers that they were erased, in case a restore takes the chain back.</summary>
-    public Task EraseAsync(IReadOnlyCollection<Guid> ids) => ChangeAsync(() =>
+    /// <summary>Removes values, and remembers why: for the member's other hosts, and in case a restore takes the chain back.</summary>
+    public Task EraseAsync(IReadOnlyCollection<Guid> erased, IReadOnlyCollection<Guid> revoked) => ChangeAsync(() =>
     {
-        var log = LengthOf(Logs[0]) >= MaxLogBytes || LengthOf(Logs[1]) is > 0 and < MaxLogBytes ? 1 : 0;
-        if (files.AppendIds(folder, Logs[log], [.. ids.SelectMany(Ids.BytesOf)]) >= MaxLogBytes)
-            files.Delete(folder, Logs[1 - log]);
-        Remove(ids);
+        // On a full disk, this makes the room for the logs.
+        Remove([.. erased, .. revoked]);
+        _erased.Append(files, erased);
+        _revoked.Append(files, revoked);
     });
 
     /// <summary>Removes the values whose time of erasure has come, without asking the chain.</summary>
@@ -121,53 +129,68 @@ internal sealed class Shelf(IValueFiles files, string folder, HostRuntime runtim
         return [.. file.Entries];
     }
 
-    /// <summary>The ids that <see cref="EraseAsync"/> has recorded.</summary>
-    public IEnumerable<Guid> ErasedIds()
+    /// <summary>The ids that <see cref="EraseAsync"/> has recorded as erased.</summary>
+    public IEnumerable<Guid> ErasedIds() => _erased.Read(files);
+
+    /// <summary>Those of the ids that this folder or its backup has recorded. A revoked value that is here was granted again.</summary>
+    public HashSet<Guid> RecordedAmong(IReadOnlySet<Guid> ids)
     {
-        var id = new byte[Ids.Bytes];
-        foreach (var name in Logs)
-        {
-            using var log = new BufferedStream(files.Open(folder, name) ?? Stream.Null);
-            while (log.ReadAtLeast(id, id.Length, throwOnEndOfStream: false) == id.Length)
-                yield return Ids.Read(id);
-        }
+        var found = new HashSet<Guid>();
+        OnEachSide(side =>
+            found.UnionWith(_erased.Read(side).Where(ids.Contains).Concat(Lacking(_revoked.Read(side).Where(ids.Contains)))));
+        return found;
     }
 
-    /// <summary>The last history of the chain in which the recorded erasures were repeated.</summary>
-    public long ReadHistory()
+    /// <summary>Reads a small file of the host's own; empty if it is absent.</summary>
+    public byte[] ReadNote(string name)
     {
-        Span<byte> bytes = stackalloc byte[8];
-        using var file = files.Open(folder, HistoryFile);
-        return file?.ReadAtLeast(bytes, 8, throwOnEndOfStream: false) == 8 ? BinaryPrimitives.ReadInt64BigEndian(bytes) : 0;
+        using var file = files.Open(folder, name) ?? Stream.Null;
+        var bytes = new byte[file.Length];
+        file.ReadExactly(bytes);
+        return bytes;
     }
 
-    public Task WriteHistoryAsync(long history) => ChangeAsync(() => Write(HistoryFile, OwnKeys.BytesOf(history)));
+    public Task WriteNoteAsync(string name, byte[] bytes) => ChangeAsync(() => Write(files, name, bytes));
 
     /// <summary>Takes the record of erasures from the backup, if it was lost.</summary>
-    public Task RecoverLogsAsync() => files is not MirroredFiles mirrored ? Task.CompletedTask : ChangeAsync(() =>
+    public Task RecoverLogsAsync() => Mirror is not { } mirrored ? Task.CompletedTask : ChangeAsync(() =>
     {
-        foreach (var name in Logs.Where(name => LengthOf(name) == 0))
+        foreach (var name in _erased.Files.Where(name => LengthOf(name) == 0))
             mirrored.Import(folder, name);
     });
 
     /// <summary>Replaces a missing or damaged file with the backup's. It deletes a file that stays unreadable.</summary>
     public Task RecoverAsync(string name) => ChangeAsync(() =>
     {
-        (files as MirroredFiles)?.Import(folder, name);
-        if (EntriesOf(name).Count == 0)
+        Mirror?.Import(folder, name);
+        if (EntriesOf(name).Count == 0 && LengthOf(name) > 0)
             files.Delete(folder, name);
     });
 
-    /// <summary>Gives the folder and its backup the same files.</summary>
+    /// <summary>Gives the folder and its backup the values that either has.</summary>
     public async Task EqualizeAsync(CancellationToken cancellation)
     {
-        if (files is not MirroredFiles mirrored)
+        if (Backup is not { } backup)
             return;
-        foreach (var names in mirrored.Unequal(folder).Chunk(16))
+        foreach (var names in Mirror!.Unequal(folder).Chunk(16))
         {
             cancellation.ThrowIfCancellationRequested();
-            await ChangeAsync(() => Array.ForEach(names, name => mirrored.Equalize(folder, name)));
+            await ChangeAsync(() => Array.ForEach(names, Equalize));
             Volatile.Write(ref _nextErasure, long.MinValue);
+        }
+
+        void Equalize(string name)
+        {
+            using (var copy = IsValueFile(name) && LengthOf(name) > 0 ? backup.Open(name) : new ValueFile(null))
+            {
+                var lacking = copy.Entries.ExceptBy(EntriesOf(name).Select(entry => entry.Id), entry => entry.Id).ToList();
+                if (lacking.Count > 0 && name.EndsWith(PackSuffix, StringComparison.Ordinal))
+                    Rewrite(files, name, [], lacking.ConvertAll(entry => (entry, copy.ReadSalted(entry.Id))));
+                else if (lacking.Count > 0)
+                    Mirror.Import(folder, name);
+            }
+
+            Mirror.Equalize(folder, name);
         }
     }
 
@@ -189,34 +212,58 @@ internal sealed class Shelf(IValueFiles files, string folder, HostRuntime runtim
         });
     }
 
-    private void Remove(IReadOnlyCollection<Guid> ids)
+    private void RequireRoom()
     {
-        foreach (var pack in ids.GroupBy(PackName))
-            Rewrite(pack.Key, [.. pack], []);
-        foreach (var id in ids)
-            files.Delete(folder, OwnName(id));
+        if (!files.HasRoom)
+            throw new IOException("No space left for more private values: their volume is nearly full");
     }
 
-    private void Rewrite(string name, HashSet<Guid> removed, List<(FileEntry Entry, byte[] Salted)> values)
+    private void OnEachSide(Action<IValueFiles> change)
     {
-        if (files is MirroredFiles mirrored && EntriesOf(name).Count == 0)
-            mirrored.Import(folder, name);
-        using (var old = Open(name))
+        if (Mirror is { } mirrored)
+            mirrored.OnEachSide(folder, change);
+        else
+            change(files);
+    }
+
+    private void Remove(IReadOnlyCollection<Guid> ids) => OnEachSide(side =>
+    {
+        foreach (var id in ids)
+            side.Delete(folder, OwnName(id));
+        foreach (var pack in ids.GroupBy(PackName))
         {
+            try
+            {
+                Rewrite(side, pack.Key, [.. pack], []);
+            }
+            catch (IOException failure) when (FileErrors.IsDiskFull(failure))
+            {
+                using var file = new ValueFile(side.Open(folder, pack.Key));
+                foreach (var (start, length) in pack.Where(file.Has).SelectMany(file.PartsOf))
+                    side.Wipe(folder, pack.Key, start, length);
+            }
+        }
+    });
+
+    private void Rewrite(IValueFiles side, string name, HashSet<Guid> removed, List<(FileEntry Entry, byte[] Salted)> values)
+    {
+        using (var old = new ValueFile(side.Open(folder, name)))
+        {
+            // A damaged file may have any value.
             if (values.Count == 0 && !old.IsEmpty && !removed.Any(old.Has))
                 return;
             values.AddRange(old.Entries.Where(entry => !removed.Contains(entry.Id)).Select(entry => (entry, old.ReadSalted(entry.Id))));
         }
 
         if (values.Count == 0)
-            files.Delete(folder, name);
+            side.Delete(folder, name);
         else
-            Write(name, [ValueFile.HeaderOf(values.ConvertAll(value => value.Entry)), .. values.Select(value => value.Salted)]);
+            Write(side, name, [ValueFile.HeaderOf(values.ConvertAll(value => value.Entry)), .. values.Select(value => value.Salted)]);
     }
 
-    private void Write(string name, params byte[][] parts)
+    private void Write(IValueFiles side, string name, params byte[][] parts)
     {
-        using var draft = files.CreateDraft();
+        using var draft = side.CreateDraft();
         var buffered = new BufferedStream(draft.Stream, 64 * 1024);
         foreach (var part in parts)
             buffered.Write(part);

@@ -22,7 +22,7 @@ internal sealed class ValueFile : IDisposable
     private const int HeadBytes = 1 + 2;
     private const int EntryBytes = Ids.Bytes + ValueRow.CommitmentBytes + 4 + 8;
 
-    private readonly Dictionary<Guid, (FileEntry Entry, long Start)> _values = [];
+    private readonly Dictionary<Guid, (FileEntry Entry, long Start, int Listed)> _values = [];
 
     /// <summary>Takes ownership of the stream. A file that is absent or damaged has no entries.</summary>
     public ValueFile(Stream? stream)
@@ -77,6 +77,10 @@ internal sealed class ValueFile : IDisposable
         return Stream;
     }
 
+    /// <summary>Where a value's salt and bytes are, and its commitment. Once that is zero, the file no longer lists the value.</summary>
+    public (long Start, int Length)[] PartsOf(Guid id) =>
+        [(_values[id].Start, _values[id].Entry.SaltedLength), (_values[id].Listed + Ids.Bytes, ValueRow.CommitmentBytes)];
+
     public byte[] ReadSalted(Guid id)
     {
         var bytes = new byte[_values[id].Entry.SaltedLength];
@@ -104,7 +108,8 @@ internal sealed class ValueFile : IDisposable
                 Ids.Read(reader.Take(Ids.Bytes)), reader.Take(ValueRow.CommitmentBytes).ToArray(), reader.Int32(), reader.Int64());
             if (entry.Length is < 0 or > PrivateValue.MaxLength)
                 return -1;
-            _values[entry.Id] = (entry, end);
+            if (entry.Commitment.AsSpan().ContainsAnyExcept((byte)0))
+                _values[entry.Id] = (entry, end, HeadBytes + reader.Position - EntryBytes);
             end += entry.SaltedLength;
         }
 

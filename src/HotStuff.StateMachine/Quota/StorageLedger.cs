@@ -14,6 +14,9 @@ internal enum Allowance
     Unlimited,
 }
 
+/// <summary>Returns the member that pays for an entry in place of the caller, or null.</summary>
+internal delegate string? EntryPayer(ReadOnlySpan<byte> key);
+
 /// <summary>
 /// Charges the growth of each entry to the member that causes it, and refunds it when the entry shrinks. So no command raises the usage of
 /// another member (docs/internals/state-storage.md, "Storage quota"). Its rules and sizes are part of the replicated state.
@@ -81,7 +84,7 @@ internal sealed class StorageLedger
     public void ChargeNobody() => (_payer, _quota) = (null, null);
 
     /// <summary>Whether the payer may make all of these writes and removals.</summary>
-    public bool Allows(EntryTable changes, Allowance allowance)
+    public bool Allows(EntryTable changes, Allowance allowance, EntryPayer? exempt)
     {
         // The memory of the changes is an upper bound of their size, which saves the reads unless the payer is near its quota.
         if (HasRoom(changes.Bytes + ((long)changes.Count * EntryBytes), allowance))
@@ -90,6 +93,8 @@ internal sealed class StorageLedger
         using var change = changes.OpenCursor();
         for (change.Seek([]); change.IsValid; change.Next())
         {
+            if (exempt?.Invoke(change.Key) is not null)
+                continue;
             var growth = (change.IsRemoval ? 0 : SizeOf(change.Key, change.Value.Length)) - Load(change.Key);
             charge += Math.Max(growth, OwnShare() is >= 0 and var own ? -_shares[own].Bytes : 0);
             total += growth;
@@ -98,16 +103,18 @@ internal sealed class StorageLedger
         return HasRoom(charge, total <= 0 ? Allowance.Reserve : allowance);
     }
 
-    public bool TryPut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Allowance allowance, bool isKnownAbsent)
+    public bool TryPut(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Allowance allowance, bool isKnownAbsent, string? payer)
     {
         _shares.Clear();
         var growth = SizeOf(key, value.Length) - (isKnownAbsent ? 0 : Load(key));
         if (!HasRoom(growth, allowance))
             return false;
+        (var caller, _payer) = (_payer, payer is null ? _payer : _accounts.Of(payer));
         if (growth > 0)
             Charge(growth);
         else
             Refund(-growth);
+        _payer = caller;
         _stored.Put(key, _trailer.Join(value, CollectionsMarshal.AsSpan(_shares)));
         return true;
     }

@@ -74,9 +74,10 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
     }
 
     /// <summary>Whether the storage quota lets the command make its changes. <see cref="Commit"/> does not check that.</summary>
-    public bool FitsQuota(Allowance allowance) => _changes is null || store.Ledger is not { } ledger || ledger.Allows(_changes, allowance);
+    public bool FitsQuota(Allowance allowance, EntryPayer? exempt = null) =>
+        _changes is null || store.Ledger is not { } ledger || ledger.Allows(_changes, allowance, exempt);
 
-    public void Commit()
+    public void Commit(EntryPayer? payerOf = null)
     {
         _scans.Close();
         if (_changes is null)
@@ -87,7 +88,7 @@ internal sealed class CommandStore(EntryStore store) : IStateStore
             if (change.IsRemoval)
                 store.DeleteCharged(change.Key);
             else
-                store.TryPutCharged(change.Key, change.Value, Allowance.Unlimited);
+                store.TryPutCharged(change.Key, change.Value, Allowance.Unlimited, payerOf?.Invoke(change.Key));
         }
     }
 

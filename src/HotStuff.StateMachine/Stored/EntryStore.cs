@@ -108,11 +108,11 @@ internal sealed class EntryStore(ISnapshotFormat format, params byte[][] queues)
     }
 
     /// <summary>Writes an entry that members pay for; false if the payer's quota has no room for it.</summary>
-    public bool TryPutCharged(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Allowance allowance)
+    public bool TryPutCharged(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Allowance allowance, string? payer = null)
     {
         _digest = null;
         if (Ledger is { } ledger)
-            return ledger.TryPut(key, value, allowance, isKnownAbsent: IsWrittenOnce?.Invoke(key) == true);
+            return ledger.TryPut(key, value, allowance, isKnownAbsent: IsWrittenOnce?.Invoke(key) == true, payer);
         Stored.Put(key, value);
         return true;
     }

@@ -42,7 +42,7 @@ internal sealed class ChangeWriter(Declarations declarations, MachineState state
     private void Commit()
     {
         _checksum = state.Tables.AppendChanges(_checksum);
-        state.Tables.Commit();
+        state.Tables.Commit(state.Tracker is { } tracker ? tracker.PayerOf : null);
         state.Room.AddWrites();
     }
 }

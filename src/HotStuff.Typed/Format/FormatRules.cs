@@ -23,6 +23,9 @@ internal class FormatRules(MachineState state, StoredResponses responses)
 
     public virtual bool AllowsSecondWithin => false;
 
+    /// <summary>See <see cref="IRowTracker"/>.</summary>
+    public virtual bool TracksRows => true;
+
     /// <summary>See <see cref="BlockRoom"/>. A chain in memory has no host that would add the further blocks.</summary>
     public virtual bool BoundsBlocks => state.Context.BeginsVersionsInSteps;
 

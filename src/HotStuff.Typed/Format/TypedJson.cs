@@ -142,6 +142,7 @@ internal static class TypedJson
             type.PolymorphismOptions = null;
         if (type.Kind != JsonTypeInfoKind.Object)
             return;
+        PartObjects.Watch(type);
         if (type is { PolymorphismOptions: null, Type.IsSealed: false })
             type.OnSerializing += value => RequireExact(value, type.Type);
         foreach (var member in type.Properties.ToList())

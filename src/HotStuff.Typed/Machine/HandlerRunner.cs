@@ -22,7 +22,8 @@ internal sealed class HandlerRunner(
         try
         {
             var record = JsonSerializer.Deserialize(Envelope.JsonOf(call), handler.JsonIn(state.JsonRules).Request);
-            return record is not null && record.GetType() == handler.Request ? new ParsedRequest(handler, record) : null;
+            var isKnown = record?.GetType() == handler.Request && !(record is IPartRequest ofPart && ofPart.Format > state.Clock.Format);
+            return isKnown ? new ParsedRequest(handler, record!) : null;
         }
         catch (Exception exception) when (isQuery || !RuleFailures.IsOfMachine(exception))
         {
@@ -47,7 +48,7 @@ internal sealed class HandlerRunner(
         using var scope = new TableScope(state, isCommand: !handler.IsQuery);
         var isForParts = cause == ChangeCause.Client && handler is { IsQuery: false, IsOfPart: false } && declarations.Parts.Count > 0;
         var answer = Invoke(handler, record, isForParts ? Envelope.JsonOf(call).ToArray() : null);
-        if (answer[0] == (byte)AnswerKind.Answer && !state.Tables.FitsQuota((record as IPartRequest)?.Allowance ?? Allowance.Quota))
+        if (answer[0] == (byte)AnswerKind.Answer && !FitsQuota(record))
             answer = state.Format.Refused(StorageLedger.RefusalCode, StorageLedger.Refusal);
         if (answer[0] == (byte)AnswerKind.Answer && state.Tables.HasChanges)
             changes.CommitChange(cause, call, answer.AsSpan(1));
@@ -55,6 +56,11 @@ internal sealed class HandlerRunner(
             state.Clock = before;
         return answer;
     }
+
+    /// <summary>A part's own requests pay in advance for the entries that the rules cause. So a full quota prevents no erasure.</summary>
+    private bool FitsQuota(object record) => record is IPartRequest ofPart
+        ? state.Tables.FitsQuota(ofPart.Allowance)
+        : state.Tables.FitsQuota(Allowance.Quota, exempt: state.Tracker is { } tracker ? tracker.PayerOf : null);
 
     private byte[] Invoke(Handler handler, object record, byte[]? jsonForParts)
     {
@@ -97,6 +103,7 @@ internal sealed class HandlerRunner(
         var json = state.JsonRules;
         var answer = TypedJson.Write(
             handler.Invoke(rules, record), handler.JsonIn(json).Answer, state.Format.Text, json.MaxDepth, head: [(byte)AnswerKind.Answer]);
+        state.Tracker?.Complete();
         return handler.IsQuery || answer.Length - 1 <= MaxResponseBytes
             ? answer
             : throw new InvalidOperationException($"The answer has {answer.Length - 1} bytes; a command's may have {MaxResponseBytes}.");

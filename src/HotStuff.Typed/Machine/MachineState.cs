@@ -12,6 +12,7 @@ internal sealed class MachineState
     private Clock _clock;
     private CommandContext _context;
     private int _ids;
+    private long _readAt;
 
     public MachineState(IServiceRules rules)
     {
@@ -46,6 +47,9 @@ internal sealed class MachineState
     public LossyWrites Writes { get; } = new();
 
     public DueWork Due { get; } = new();
+
+    /// <summary>Null if the service has no part that tracks its rows, or the format has none.</summary>
+    public IRowTracker? Tracker { get => field is not null && Format.TracksRows ? field : null; set; }
 
     /// <summary>A copy of the stored counters, read at the start of each request.</summary>
     public ref Clock Clock => ref _clock;
@@ -84,10 +88,11 @@ internal sealed class MachineState
 
     public FormatRules FormatRulesOf(int format) => _formats[format];
 
-    /// <summary>Prepares for a query that is not in a block.</summary>
-    public void BeginRead(ClientGrant? caller, EpochOwners? owners)
+    /// <summary>Prepares for a query that is not in a block. One that stands in for an ordered read has a time.</summary>
+    public void BeginRead(ClientGrant? caller, EpochOwners? owners, DateTimeOffset? time = null)
     {
         _clock = Clock.Read(Store);
+        _readAt = time?.ToUnixTimeMilliseconds() ?? 0;
         Caller = caller;
         Owners = owners ?? EpochOwners.None;
         IsOrdered = HasReadNow = false;
@@ -124,6 +129,13 @@ internal sealed class MachineState
     {
         HasReadNow = true;
         return DateTimeOffset.FromUnixTimeMilliseconds(_clock.Time);
+    }
+
+    /// <summary>Unlike <see cref="ReadNow"/>, it makes a read need a block only if that block would give another answer.</summary>
+    public bool HasPassed(long time)
+    {
+        HasReadNow |= time > _clock.Time && time <= _readAt;
+        return time <= _clock.Time;
     }
 
     public Guid NewId()

@@ -31,7 +31,7 @@ internal sealed class QueryPath(IServiceRules rules, MachineState state, Handler
     /// <inheritdoc cref="ITimedMachine.TryRead"/>
     public bool TryRead(in CommandContext next, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
     {
-        state.BeginRead(next.Grant, next.Grant?.EpochOwners);
+        state.BeginRead(next.Grant, next.Grant?.EpochOwners, next.Time);
         if (OwnersQuery.Is(query))
         {
             result.Write(OwnersQuery.Answer(state.Owners));

@@ -9,6 +9,7 @@ internal readonly ref struct TableScope
     public TableScope(MachineState state, bool isCommand)
     {
         state.Tables.Begin(isCommand);
+        state.Tracker?.Begin();
         _tables = state.Tables;
         _culture = new CultureScope(state.Format);
     }

@@ -1,7 +1,7 @@
 namespace HotStuff.Typed;
 
 /// <summary>How typed format 4 differs from format 5.</summary>
-internal class Format4Rules(MachineState state, StoredResponses responses) : FormatRules(state, responses)
+internal class Format4Rules(MachineState state, StoredResponses responses) : Format5Rules(state, responses)
 {
     public override JsonText Text => JsonText.Utf8WithPinnedDoubles;
 

@@ -4,6 +4,7 @@ namespace HotStuff.Typed;
 internal sealed class TypedFormats(MachineState state, IServiceRules rules)
 {
     private readonly FormatRules _latest = new(state, new StoredResponses(state, rules));
+    private readonly Format5Rules _fifth = new(state, new StoredResponses(state, rules));
     private readonly Format4Rules _fourth = new(state, new StoredResponses(state, rules));
     private readonly Format3Rules _third = new(state, new Format3Responses(state, rules));
     private readonly Format2Rules _second = new(state, new Format2Responses(state, rules));
@@ -15,6 +16,7 @@ internal sealed class TypedFormats(MachineState state, IServiceRules rules)
         2 => _second,
         3 => _third,
         4 => _fourth,
+        5 => _fifth,
         _ => _latest,
     };
 

@@ -81,6 +81,8 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
 
     private IEnumerable<KeyValuePair<byte[], byte[]>> Entries => Owner.Budget.SpendOn(State.Scan(_prefix, _countKey));
 
+    private IRowTracker? Tracker => Owner.Tracker is { } tracker && PartObjects.MayBeIn(typeof(TRow)) ? tracker : null;
+
     private RowJson<TRow> Json => _json = JsonIn(Owner.JsonRules);
 
     /// <summary>Gets a row, or adds or replaces it.</summary>
@@ -93,7 +95,8 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         {
             object? boxed = value;
             var replacements = Utf8TextEncoder.Replacements;
-            var row = TypedJson.Write(boxed, Json.Type, Owner.Format.Text);
+            List<object>? held = Tracker is null ? null : [];
+            var row = PartObjects.Write(boxed, Json.Type, Owner.Format.Text, held);
             Owner.Budget.Spend(row.Length);
             Owner.Format.CheckWrite(boxed, row, Json.Stored, hasInvalidText: Utf8TextEncoder.Replacements != replacements);
             var bytes = BytesOf(key);
@@ -102,6 +105,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
                 throw CallerMistakeException.RowTooLarge(_name, row.Length, Owner.Format.MaxRowBytes);
             var isNew = !State.Contains(bytes);
             var updates = PlanIndexes(bytes, row);
+            Tracker?.Track(bytes, held!);
             State.Put(bytes, row);
             UpdateIndexes(updates);
             if (isNew)
@@ -127,6 +131,7 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
         if (!Exists(bytes))
             return false;
         var updates = PlanIndexes(bytes, json: null);
+        Tracker?.Track(bytes, held: []);
         State.Delete(bytes);
         UpdateIndexes(updates);
         AddToCount(-1);

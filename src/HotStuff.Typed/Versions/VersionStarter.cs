@@ -68,7 +68,7 @@ internal sealed class VersionStarter(
     {
         // No client's row can make the first version fail.
         if (version == 1)
-            rules.Begin(1);
+            RunRules(() => rules.Begin(1));
         else
             Attempt(UnmigratedRows.Begin, FormattableString.Invariant($"Begin({version})"), key: [], () => rules.Begin(version));
         if (!state.Format.IsVersionStartAChange)
@@ -88,13 +88,20 @@ internal sealed class VersionStarter(
         return new(migration.Table, (key, row) => Attempt(UnmigratedRows.Migration, name, key, () => migration.Visit(key, row)));
     }
 
+    private void RunRules(Action run)
+    {
+        state.Tracker?.Begin();
+        run();
+        state.Tracker?.Complete();
+    }
+
     /// <summary>Rolls back and lists a step that throws. Clients choose the rows that it meets, so it must not stop the replicas.</summary>
     private void Attempt(string step, string name, byte[] key, Action run)
     {
         var before = state.Clock;
         try
         {
-            state.Tables.Attempt(run);
+            state.Tables.Attempt(() => RunRules(run));
         }
         catch (Exception exception) when (!RuleFailures.IsOfMachine(exception))
         {

@@ -5,7 +5,7 @@ namespace HotStuff.Signer.Tests;
 public sealed partial class StatementKindTests
 {
     private static readonly string[] SignedByOthers =
-        ["hotstuff/commands/1", "hotstuff/grant/1", "hotstuff/grant-use/1", "hotstuff/open-session/1", "hotstuff/read-backup/1"];
+        ["hotstuff/commands/1", "hotstuff/grant/1", "hotstuff/grant-use/1", "hotstuff/open-session/1", "hotstuff/read-backup/1", "hotstuff/value-host/1"];
 
     private static readonly string[] OnlyHashed = ["hotstuff/latest-query/1"];
 

@@ -7,7 +7,9 @@ namespace HotStuff.NodeSimulation;
 /// <summary>What the rules have last decided about a member's copy of a value.</summary>
 internal enum Decision
 {
-    Reads,
+    Named,
+    Granted,
+    Revoked,
     Erased,
 }
 
@@ -29,16 +31,42 @@ internal sealed class Registry(Action<ClientGrant>? asked = null) : TypedStateMa
     {
         _documents[file.Number] = file.Document;
         foreach (var member in file.Document.Value.Readers.Add(file.Document.Value.Sender))
-            _decisions[(file.Document.Value.Id, member)] = Decision.Reads;
+            _decisions[(file.Document.Value.Id, member)] = Decision.Named;
         Refuse(file.IsRefused, Problem.Refused);
+    }
+
+    public void Apply(MoveDocument move)
+    {
+        var document = Find(move.Number);
+        Refuse(_documents.ContainsKey(move.To), Problem.Refused);
+        if (!move.IsCopy)
+            _documents.Remove(move.Number);
+        _documents[move.To] = document;
+    }
+
+    public void Apply(PassDocument pass)
+    {
+        var value = Find(pass.Number).Value;
+        Refuse(_values.StatusOf(value).IsErased, Problem.Refused);
+        if (pass.From is { } from && _decisions.ContainsKey((value.Id, from)))
+        {
+            _values.Revoke(value, from);
+            _decisions[(value.Id, from)] = Decision.Revoked;
+        }
+
+        _values.Grant(value, pass.To);
+        _decisions[(value.Id, pass.To)] = Decision.Granted;
     }
 
     public void Apply(DiscardDocument discard)
     {
-        Refuse(!_documents.TryGetValue(discard.Number, out var document), Problem.Refused);
+        var (value, followsRows) = Find(discard.Number);
         _documents.Remove(discard.Number);
-        _values.Erase(document.Value);
-        foreach (var key in _decisions.Within(document.Value.Id).Select(row => row.Key).ToList())
+        if (discard.IsErased || !followsRows)
+            _values.Erase(value);
+        else if (_documents.Values.Any(other => other.Value == value))
+            return;
+        foreach (var key in _decisions.Within(value.Id).Select(row => row.Key).ToList())
             _decisions[key] = Decision.Erased;
     }
 
@@ -54,6 +82,12 @@ internal sealed class Registry(Action<ClientGrant>? asked = null) : TypedStateMa
         return null;
     }
 
+    private Document Find(int number)
+    {
+        Refuse(!_documents.TryGetValue(number, out var document), Problem.Refused);
+        return document;
+    }
+
     private T Read<T>(Func<T> read)
     {
         State.BeginRead(caller: null, owners: null);
@@ -61,9 +95,13 @@ internal sealed class Registry(Action<ClientGrant>? asked = null) : TypedStateMa
         return read();
     }
 
-    internal sealed record Document(PrivateValue Value);
+    internal sealed record Document(PrivateValue Value, bool FollowsRows);
+
+    internal sealed record MoveDocument(int Number, int To, bool IsCopy) : ICommand;
+
+    internal sealed record PassDocument(int Number, string? From, string To) : ICommand;
 
     internal sealed record FileDocument(int Number, Document Document, bool IsRefused) : ICommand;
 
-    internal sealed record DiscardDocument(int Number) : ICommand;
+    internal sealed record DiscardDocument(int Number, bool IsErased) : ICommand;
 }

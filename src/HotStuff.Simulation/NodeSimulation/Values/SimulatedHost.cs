@@ -18,8 +18,8 @@ internal sealed class SimulatedHost
     {
         (_world, _workload, _node, Member) = (world, workload, node, member);
         _machine = world.NewMachine($"the host of {member.Name}{(node is null ? "" : $" with {node.Id}")}");
-        Disk = NewDisk(isBackup: false);
-        Backup = _machine.Dice.Chance(500) ? NewDisk(isBackup: true) : null;
+        Disk = NewDisk();
+        Backup = _machine.Dice.Chance(500) ? NewDisk() : null;
     }
 
     public ListedOwner Member { get; }
@@ -66,9 +66,13 @@ internal sealed class SimulatedHost
         };
         IValueFiles files = Backup is null ? Disk : new MirroredFiles(Disk, Backup, _ => RequireBackup());
         var hosts = new MemberHosts(() => _node?.Id.Index, replica => client.Capabilities.FindNode(replica), IsSwitchedOff);
-        var holder = new Holder(client, files, link, hosts);
+        var holder = new Holder(client, files, link, hosts) { Grants = new HostGrants(client, hasReplica: _node is not null) };
         var synchronizer = new Synchronizer(holder);
-        var host = new ValueHost(holder, synchronizer) { Warn = problem => _world.Note($"{Name} warns: {problem}"), Polled = () => { } };
+        var host = new ValueHost(holder, synchronizer)
+        {
+            Warn = problem => _world.Note($"{Name} warns: {problem}"),
+            Counters = () => _node?.Node?.Counters,
+        };
         var running = Running = new(process, holder, host, new(client), new(() => Task.FromResult(holder), TimeSpan.FromSeconds(5)));
         _world.Launch(process, async () =>
         {
@@ -95,8 +99,8 @@ internal sealed class SimulatedHost
     /// <summary>Kills the process just before one of its next changes of a file.</summary>
     public void DieWhileWriting(int changes) => _changesLeft = changes;
 
-    private ValueDisk NewDisk(bool isBackup) => new(
-        () => Running!.Process.Time.GetUtcNow(), (before, after) => _workload.Books.Changed(this, isBackup, before, after))
+    private ValueDisk NewDisk() => new(
+        () => Running!.Process.Time.GetUtcNow(), (before, after) => _workload.Books.Changed(this, before, after))
     {
         Changing = () =>
         {

@@ -14,6 +14,9 @@ internal sealed class ValueChecks(NodeWorld world, IReadOnlyList<SimulatedHost> 
 
     // All decisions that any history has had.
     private readonly HashSet<(Guid Value, string Member, Decision Decision)> _ever = [];
+
+    // The revocations after which no reader has awaited the value, at some time.
+    private readonly HashSet<(Guid Value, string Member)> _settled = [];
     private readonly Dictionary<(string Member, long Second), int> _requests = [];
     private Dictionary<(Guid Value, string Member), Decision> _decisions = [];
     private (Registry Rules, ReplicatedState State)? _reference;
@@ -53,6 +56,9 @@ internal sealed class ValueChecks(NodeWorld world, IReadOnlyList<SimulatedHost> 
                 continue;
             _decisions = rules.ReadDecisions();
             _ever.UnionWith(_decisions.Select(row => (row.Key.Value, row.Key.Member, row.Value)));
+            var delivered = secrets.Select(one => one.Value).OfType<PrivateValue>().Where(one => rules.ReadStatus(one).Undelivered.IsEmpty);
+            var revoked = _decisions.Where(row => row.Value == Decision.Revoked).Select(row => row.Key).ToList();
+            _settled.UnionWith(revoked.Count == 0 ? [] : delivered.SelectMany(value => revoked.FindAll(key => key.Value == value.Id)));
             if (world.Genesis.Limits.TypedFormat >= 6)
                 CheckCosts(rules);
         }
@@ -67,7 +73,7 @@ internal sealed class ValueChecks(NodeWorld world, IReadOnlyList<SimulatedHost> 
     }
 
     /// <summary>Checks one change of a file.</summary>
-    public void Changed(SimulatedHost host, bool isBackup, byte[]? before, byte[]? after)
+    public void Changed(SimulatedHost host, byte[]? before, byte[]? after)
     {
         CatchUp();
         var (had, has, member) = (SecretsIn(before), SecretsIn(after), host.Member.Id);
@@ -75,16 +81,20 @@ internal sealed class ValueChecks(NodeWorld world, IReadOnlyList<SimulatedHost> 
         {
             world.Count("values delivered");
             // Before typed format 6, the sender alone names the readers.
-            if (!_ever.Contains((id, member, Decision.Reads)) && (secret.FollowsRows || !secret.Readers.Contains(member)))
+            if (!_ever.Contains((id, member, Decision.Named)) && !_ever.Contains((id, member, Decision.Granted))
+                && (secret.FollowsRows || !secret.Readers.Contains(member)))
+            {
                 world.Fail(Checks.OnlyReadersHold, $"{host.Name} has got {secret}");
+            }
         }
 
         foreach (var (id, secret) in had.Except(has).Where(one => !host.IsHostile && one.Id == one.Secret.Value?.Id))
         {
             world.Count("values deleted");
-            var isElsewhere = isBackup ? host.Has(secret) : hosts.Any(one => one != host && one.Member.Id == member && one.Has(secret));
-            var isUnwanted = IsMonthLater && _decisions.GetValueOrDefault((id, member), Decision.Erased) != Decision.Reads;
-            if (!MayBeErased(secret, member) && !isUnwanted && !(isElsewhere && (isBackup || host.Running!.Holder.Role == HostRole.Leaving)))
+            var isElsewhere = hosts.Any(other => other != host && other.Member.Id == member && other.Has(secret));
+            var isUnwanted = IsMonthLater && !Reads(id, member);
+            var isMoved = isElsewhere && host.Running!.Holder.Role == HostRole.Leaving;
+            if (!MayBeErased(secret, member) && !isUnwanted && !isMoved && !MayBeRevoked(host, secret))
                 world.Fail(Checks.KeepsValues, $"{host.Name} has deleted {secret}, which nobody has erased");
         }
     }
@@ -102,23 +112,43 @@ internal sealed class ValueChecks(NodeWorld world, IReadOnlyList<SimulatedHost> 
         .Where(copy => hosts.Any(other => !other.IsHostile && other.Has(copy.Secret)))
         .Select(copy => $"{copy.Host.Name} lacks {copy.Secret}").FirstOrDefault();
 
+    /// <summary>Names a value that an honest reader lacks, and does not report.</summary>
+    public string? FindUnreported() => Wanted()
+        .Where(copy => !copy.Host.Has(copy.Secret))
+        .Where(copy => copy.Host.Running?.Host.Report.Values.Any(one => one.Id == copy.Secret.Value!.Id) != true)
+        .Select(copy => $"{copy.Host.Name} lacks {copy.Secret}, and does not say so").FirstOrDefault();
+
+    public bool IsFiled(Secret secret) => _decisions.ContainsKey((secret.Value!.Id, secret.Sender.Id));
+
     /// <summary>The copies that the active hosts should have.</summary>
-    public List<(SimulatedHost Host, Secret Secret)> Wanted()
+    private List<(SimulatedHost Host, Secret Secret)> Wanted()
     {
         CatchUp();
         return
         [
             .. Copies.Where(copy => copy.Host.Running?.Holder.Role is null or HostRole.Active
-                && _decisions.GetValueOrDefault((copy.Secret.Value!.Id, copy.Host.Member.Id), Decision.Erased) == Decision.Reads
-                && !MayBeErased(copy.Secret, copy.Host.Member.Id)),
+                && Reads(copy.Secret.Value!.Id, copy.Host.Member.Id) && !MayBeErased(copy.Secret, copy.Host.Member.Id)),
         ];
     }
 
     private bool MayBeErased(Secret secret, string member) =>
         _ever.Contains((secret.Value!.Id, member, Decision.Erased)) || secret.MayBeErasedAt.Contains(member) || secret.EraseAt <= Now;
 
-    private bool MustBeGone(Secret secret, string member) => secret.ErasedAt.Contains(member) || secret.EraseAt <= Now
-        || (_decisions.TryGetValue((secret.Value!.Id, member), out var decision) ? decision == Decision.Erased : IsMonthLater);
+    /// <summary>A revoked holder keeps a value while a reader awaits it. The rules may grant a value to a member that gave it up.</summary>
+    private bool MustBeGone(Secret secret, string member)
+    {
+        var isDecided = _decisions.TryGetValue((secret.Value!.Id, member), out var decision);
+        var isGranted = isDecided && _ever.Contains((secret.Value.Id, member, Decision.Granted));
+        return secret.EraseAt <= Now || (secret.ErasedAt.Contains(member) && !isGranted) || (!isDecided && IsMonthLater)
+            || decision == Decision.Erased || (decision == Decision.Revoked && Rules.ReadStatus(secret.Value).Undelivered.IsEmpty);
+    }
+
+    private bool Reads(Guid value, string member) =>
+        _decisions.GetValueOrDefault((value, member), Decision.Erased) is Decision.Named or Decision.Granted;
+
+    /// <summary>Passing a value on must not lose it, so a revoked holder may delete only what is elsewhere, or nobody awaits.</summary>
+    private bool MayBeRevoked(SimulatedHost host, Secret secret) => _ever.Contains((secret.Value!.Id, host.Member.Id, Decision.Revoked))
+        && (_settled.Contains((secret.Value.Id, host.Member.Id)) || hosts.Any(other => other != host && other.Has(secret)));
 
     private void CheckCosts(Registry rules)
     {
@@ -133,8 +163,8 @@ internal sealed class ValueChecks(NodeWorld world, IReadOnlyList<SimulatedHost> 
     private List<(Guid Id, Secret Secret)> SecretsIn(byte[]? bytes)
     {
         using var file = new ValueFile(bytes is null ? null : new MemoryStream(bytes));
-        return [.. file.Entries.Select(entry => (entry.Id, Find((int)file.SeekTo(entry.Id).Position + Commitment.SaltBytes)))];
+        return [.. file.Entries.SelectMany(entry => Find(file.SeekTo(entry.Id).Position), (entry, secret) => (entry.Id, secret))];
 
-        Secret Find(int start) => secrets.First(secret => bytes.AsSpan(start).StartsWith(secret.Marker));
+        IEnumerable<Secret> Find(long salt) => secrets.Where(one => bytes.AsSpan((int)salt + Commitment.SaltBytes).StartsWith(one.Marker));
     }
 }

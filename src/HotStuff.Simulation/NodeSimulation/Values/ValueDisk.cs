@@ -57,6 +57,13 @@ internal sealed class ValueDisk(Func<DateTimeOffset> time, Action<byte[]?, byte[
         return Find(folder, name)!.Length;
     }
 
+    public void Wipe(string folder, string name, long start, int length)
+    {
+        byte[] bytes = [.. Find(folder, name)!];
+        Array.Clear(bytes, (int)start, length);
+        Change(folder, name, bytes);
+    }
+
     public void Delete(string folder, string name) => Change(folder, name, null);
 
     public void Flush(string folder) => Changing();

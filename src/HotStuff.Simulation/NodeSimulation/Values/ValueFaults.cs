@@ -100,7 +100,11 @@ internal sealed class ValueFaults(NodeWorld world, ValueWorkload workload, Value
         var beta = workload.Hosts[1].Member;
         var client = workload.NewClient(terms.Name, process => world.Operator.Grant(process, beta.Name, terms));
         var link = new ValueLink(workload.Links, client.Process);
-        var holder = new Holder(client.Raw, new ValueDisk(() => default, (_, _) => { }), link);
+        var holder = new Holder(client.Raw, new ValueDisk(() => default, (_, _) => { }), link)
+        {
+            // Without a proof, it claims to be release 0.7.0.
+            Grants = dice.Chance(700) ? new HostGrants((ReconnectingClient)client.Raw, hasReplica: true) : null,
+        };
         var publication = new PublishPrivateContact(new Contact(Port: 1, link.Fingerprint, replica));
         world.Launch(client.Process, async () =>
         {
@@ -139,7 +143,7 @@ internal sealed class ValueFaults(NodeWorld world, ValueWorkload workload, Value
         {
             var source = new Source(secret.Sender.Id, secret.Sender.Name, new Contact(Port: 1, sender.Fingerprint));
             var request = new FetchRequest(reader, secret.Sender.Id, [secret.Value!.Id]);
-            await using var response = await asker.Network.FetchAsync(source, request, CancellationToken.None);
+            await using var response = await asker.FetchAsync(source, request, CancellationToken.None);
             var isPresent = new byte[1];
             await response.ReadExactlyAsync(isPresent);
             return isPresent[0] == 1;

@@ -56,8 +56,8 @@ internal sealed record ValuePlan(ValueFault Faults)
             return plan;
         }
 
-        var healed = TimeSpan.FromSeconds(dice.Between(4, 12));
-        var kinds = OfNodes.Where(_ => dice.Chance(150)).Concat(dice.Chance(500) ? [NodeFaults.LifeCycle] : []).ToList();
+        var healed = TimeSpan.FromSeconds(dice.Between(3, 8));
+        var kinds = OfNodes.Where(_ => dice.Chance(150)).Concat(dice.Chance(400) ? [NodeFaults.LifeCycle] : []).ToList();
         var authorities = Array.ConvertAll(Members, name => new NamedAuthority(name, Digest.Of(Encoding.UTF8.GetBytes(name)).ToArray()));
         var limits = ChainOptions.Default.Limits with
         {

@@ -86,6 +86,10 @@ internal sealed class ValueWorkload : Workload
         foreach (var host in _hosts)
             host.Disk.IsFull = (host.Backup ?? host.Disk).IsFull = false;
         await RequireAsync(judge, Checks.ValuesArrive, Books.FindUndelivered);
+        await RequireAsync(judge, Checks.ValuesArrive, Books.FindUnreported);
+        await RequireAsync(judge, Checks.ErasuresArrive, Books.FindLeftover);
+        World.Note("31 days pass");
+        (World.Network.Jump, Books.IsMonthLater) = (World.Network.Jump + TimeSpan.FromDays(31), true);
         await RequireAsync(judge, Checks.ErasuresArrive, Books.FindLeftover);
     }
 
@@ -123,14 +127,19 @@ internal sealed class ValueWorkload : Workload
     {
         var secret = _secrets.FindAll(one => one.Value is not null) is [_, ..] known ? dice.Pick(known) : null;
         var isPassive = host.Member.Name == "gamma";
+        // A value may be in a second row.
+        var row = (secret?.Number ?? 0) + (dice.Chance(250) ? MaxSecrets : 0);
         try
         {
-            await (dice.Below(10) switch
+            await (dice.Below(13) switch
             {
                 < 4 when !isPassive && _secrets.Count < MaxSecrets => ShareAsync(host, running, dice),
                 _ when secret is null => Task.CompletedTask,
-                4 when !isPassive => running.Chain.SendAsync(new Registry.DiscardDocument(secret.Number)),
-                5 when dice.Chance(500) => EraseAsync(host, running, secret),
+                4 when !isPassive => running.Chain.SendAsync(new Registry.DiscardDocument(row, IsErased: dice.Chance(400))),
+                5 when !isPassive => running.Chain.SendAsync(new Registry.MoveDocument(row, row ^ MaxSecrets, IsCopy: dice.Chance(500))),
+                6 or 7 or 8 when !isPassive =>
+                    running.Chain.SendAsync(new Registry.PassDocument(row, dice.Chance(700) ? AnyMember() : null, AnyMember())),
+                9 when dice.Chance(600) => EraseAsync(host, running, secret),
                 _ => OpenAsync(host, running, secret),
             });
         }
@@ -139,6 +148,8 @@ internal sealed class ValueWorkload : Workload
             if (World.IsTraced)
                 World.Note($"a call of {host.Name} fails: {failure.Message}");
         }
+
+        string AnyMember() => _hosts[dice.Below(ValuePlan.Members.Length)].Member.Id;
     }
 
     private async Task ShareAsync(SimulatedHost host, RunningHost running, Dice dice)
@@ -156,18 +167,33 @@ internal sealed class ValueWorkload : Workload
         _secrets.Add(secret);
         var request = dice.Chance(500) ? $"{secret.Number}" : null;
         secret.Value = await running.Values.ShareAsync(new MemoryStream(bytes), secret.Readers, eraseAt, request);
-        World.Note($"{host.Name} has shared {secret} with {string.Join(", ", _hosts.Take(4).Where(IsReader).Select(one => one.Member.Name))}");
+        World.Note($"{host.Name} has shared {secret} with {string.Join(", ", secret.Readers.Select(NameOf))}");
         World.Count("values shared");
-        await running.Chain.SendAsync(new Registry.FileDocument(secret.Number, new(secret.Value), IsRefused: dice.Chance(150)));
+        var file = new Registry.FileDocument(secret.Number, new(secret.Value, secret.FollowsRows), IsRefused: dice.Chance(150));
+        await running.Chain.SendAsync(file, request);
+        if (request is null || dice.Chance(500))
+            return;
+        await running.Process.Delay(dice.Between(TimeSpan.Zero, World.Plan.Think));
+        try
+        {
+            var again = await running.Values.ShareAsync(new MemoryStream(bytes), secret.Readers, eraseAt, request);
+            await running.Chain.SendAsync(file with { Document = file.Document with { Value = again } }, request);
+            World.Count("shares repeated");
+        }
+        catch (RefusedException refusal) when (refusal.Kind != RefusalKind.TooLate && !refusal.Is(PrivateValueProblem.ValueUnavailable))
+        {
+            World.Fail(Checks.RunsOnce, $"the command with {secret} has run, and its retry is refused: {refusal.Message}");
+        }
 
-        bool IsReader(SimulatedHost one) => secret.Readers.Contains(one.Member.Id);
+        string NameOf(string id) => World.Genesis.Limits.Owners.Of(id)!.Name;
     }
 
     private async Task EraseAsync(SimulatedHost host, RunningHost running, Secret secret)
     {
         string[] members = secret.Sender.Id == host.Member.Id ? [.. _hosts.Select(one => one.Member.Id)] : [host.Member.Id];
         World.Note($"{host.Name} erases {secret}");
-        secret.MayBeErasedAt.UnionWith(members);
+        // Once a row holds a value, it does so until the rules erase it.
+        secret.MayBeErasedAt.UnionWith(members.Length > 1 && secret.FollowsRows && Books.IsFiled(secret) ? [] : members);
         var isKnown = !(await running.Values.GetStatusAsync(secret.Value!)).IsErased;
         await running.Values.EraseAsync(secret.Value!);
         secret.ErasedAt.UnionWith(isKnown ? members : []);

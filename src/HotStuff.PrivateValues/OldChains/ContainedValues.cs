@@ -5,7 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace HotStuff.PrivateValues;
 
-/// <summary>Finds the private values in a record. Writing it as JSON reaches them in every collection and subtype.</summary>
+/// <summary>Finds the private values in a command of typed format 5, which also searches JSON documents.</summary>
 internal static class ContainedValues
 {
     private static readonly ConcurrentDictionary<Type, bool> MayContain = new();

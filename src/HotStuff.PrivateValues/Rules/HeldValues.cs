@@ -1,0 +1,110 @@
+namespace HotStuff.PrivateValues;
+
+/// <summary>The private values as the service's own requests use them.</summary>
+internal interface IRuleValues
+{
+    /// <inheritdoc cref="IMachinePart.Admit"/>
+    void Admit(object command, ReadOnlySpan<byte> json);
+
+    ValueRow? Find(PrivateValue value);
+
+    void Save(ValueRow row);
+}
+
+/// <summary>
+/// Ties values to the service's rows. It saves them only when the request is complete, so the order of its steps does not matter: a value
+/// may leave one row before it enters the next, and the rules may revoke its only holder before they grant it to another.
+/// </summary>
+internal sealed class HeldValues(MachineState state, ValueLedger ledger) : IRuleValues, IRowTracker
+{
+    private const int ListedBytes = Ids.MemberBytes + Ids.Bytes;
+
+    private readonly OrderedDictionary<(string Sender, Guid Id), ValueRow> _changed = [];
+    private readonly HashSet<(string Sender, Guid Id)> _admitted = [];
+
+    public void Begin()
+    {
+        _changed.Clear();
+        _admitted.Clear();
+    }
+
+    public void Admit(object command, ReadOnlySpan<byte> json)
+    {
+        if (!PartObjects.MayBeIn(command.GetType()))
+            return;
+        var contained = new List<object>();
+        PartObjects.Write(command, TypedJson.In(state.JsonRules).GetTypeInfo(command.GetType()), JsonText.Utf8, contained);
+        foreach (var value in contained.Cast<PrivateValue>())
+        {
+            var row = Refusals.RequireOwn(value, state.Caller, Find);
+            Save(row.Stage == Stage.Untracked ? row.Released(Stage.Untracked) : row);
+            _admitted.Add((value.Sender, value.Id));
+        }
+    }
+
+    public ValueRow? Find(PrivateValue value)
+    {
+        state.Budget.Spend();
+        return Find((value.Sender, value.Id)) is { } row && Convert.ToHexStringLower(row.Commitment) == value.Commitment ? row : null;
+    }
+
+    public void Save(ValueRow row) => _changed[(row.Sender, row.Id)] = row;
+
+    /// <summary>Each row has a list of its values, so the counts do not depend on how a later version reads the row.</summary>
+    public void Track(ReadOnlySpan<byte> row, IReadOnlyList<object> held)
+    {
+        var key = LedgerKeys.HeldBy(row);
+        var before = (state.Tables.Find(key) ?? []).Chunk(ListedBytes)
+            .Select(one => (Sender: Convert.ToHexStringLower(one, 0, Ids.MemberBytes), Id: Ids.Read(one.AsSpan(Ids.MemberBytes))))
+            .ToList();
+        var (listed, values) = (before.ToHashSet(), held.Cast<PrivateValue>());
+        var added = values.Where(value => !listed.Contains((value.Sender, value.Id))).Select(Find).OfType<ValueRow>()
+            .Where(value => value.Stage != Stage.Untracked).DistinctBy(value => (value.Sender, value.Id)).ToList();
+        // The rules may have read it from a text, which nobody has checked.
+        if (added.Find(value => value.Stage == Stage.Registered && value.Sender != state.Caller?.Owner) is { } foreign)
+            throw Refusals.NotTheSender(foreign.Id);
+        listed.ExceptWith(values.Select(value => (value.Sender, value.Id)));
+        if (added.Count == 0 && listed.Count == 0)
+            return;
+
+        state.Budget.SpendOperations(listed.Count);
+        foreach (var value in before.Where(listed.Contains).Select(one => Find(one)!))
+            Save(value with { Rows = value.Rows - 1 });
+        foreach (var value in added)
+            Save(value.Released(Stage.Stored) with { Rows = value.Rows + 1 });
+        var after = before.Except(listed).Concat(added.Select(value => (value.Sender, value.Id))).ToList();
+        if (after.Count == 0)
+            state.Tables.Delete(key);
+        else
+            state.Tables.Put(key, Encode(after));
+    }
+
+    public void Complete()
+    {
+        foreach (var (name, row) in _changed)
+        {
+            if (row is not { Stage: Stage.Registered, IsErased: false } || !_admitted.Contains(name))
+                ledger.Save(row);
+            else if (row.EraseAt != ValueRow.Never)
+                ledger.Save(row.Released(Stage.Released));
+            else
+                throw Refusals.Invalid($"no row holds the value {row.Id}: store it in a table, or share it with a time of erasure");
+        }
+    }
+
+    public string? PayerOf(ReadOnlySpan<byte> key) => LedgerKeys.SenderIn(key);
+
+    private static byte[] Encode(List<(string Sender, Guid Id)> values)
+    {
+        var bytes = new byte[values.Count * ListedBytes];
+        foreach (var (index, (sender, id)) in values.Index())
+        {
+            Convert.FromHexString(sender, bytes.AsSpan(index * ListedBytes), out _, out _);
+            id.TryWriteBytes(bytes.AsSpan((index * ListedBytes) + Ids.MemberBytes), bigEndian: true, out _);
+        }
+
+        return bytes;
+    }
+
+    private ValueRow? Find((string Sender, Guid Id) name) => _changed.GetValueOrDefault(name) ?? ledger.Find(name.Sender, name.Id);
+}
