@@ -48,6 +48,7 @@ public sealed class PrivateValueClient
         await CallerContext.LeaveAsync();
         ArgumentNullException.ThrowIfNull(value);
         var terms = TermsOf(readers, eraseAt, request);
+        await SharedContent.RequireUnreadAsync(value, cancellationToken);
         var (_, _, sharer) = await ActiveAsync(cancellationToken);
         return await OnDiskAsync(sharer.ShareAsync(value, terms, cancellationToken));
     }
@@ -64,7 +65,7 @@ public sealed class PrivateValueClient
         await CallerContext.LeaveAsync();
         ArgumentNullException.ThrowIfNull(value);
         var terms = TermsOf(readers, eraseAt, request);
-        var json = JsonOf(value);
+        var json = SharedContent.JsonOf(value);
         if (json.Length > MaxJsonBytes)
             throw Refusals.Of(PrivateValueProblem.ValueTooLarge, $"the JSON has more than {MaxJsonBytes} bytes: share a stream");
         var padded = new byte[(json.Length + JsonPadding - 1) / JsonPadding * JsonPadding];
@@ -146,21 +147,6 @@ public sealed class PrivateValueClient
         catch (Exception failure) when (FileErrors.Is(failure) && FileErrors.RemedyFor(failure) is not null)
         {
             throw Refusals.OfDisk(failure);
-        }
-    }
-
-    private static byte[] JsonOf<T>(T value)
-    {
-        try
-        {
-            var replacements = Utf8TextEncoder.Replacements;
-            var json = TypedJson.Write(value, TypedJson.In(TypedJson.Latest).GetTypeInfo<T>(), JsonText.Utf8);
-            return Utf8TextEncoder.Replacements == replacements ? json : throw new JsonException("It has text that is not valid UTF-8.");
-        }
-        catch (Exception problem) when (problem is JsonException or InvalidOperationException or ArgumentException)
-        {
-            var name = RecordTypes.NameOf(typeof(T));
-            throw Refusals.Of(PrivateValueProblem.ValueInvalid, $"the {name} cannot be written as JSON: {problem.Message}", problem);
         }
     }
 

@@ -31,13 +31,7 @@ internal static class RecordTypes
         [typeof(Stack<>), typeof(ImmutableStack<>), typeof(IImmutableStack<>), typeof(ConcurrentStack<>)];
 
     /// <summary>Returns the roots and all types that they contain in a version, without duplicates.</summary>
-    public static List<Type> Within(IEnumerable<Type> roots, int version)
-    {
-        var found = roots.Distinct().ToList();
-        for (var i = 0; i < found.Count; i++)
-            found.AddRange([.. PartsOf(found[i], version).Except(found)]);
-        return found;
-    }
+    public static List<Type> Within(IEnumerable<Type> roots, int version) => Within(roots, version, follows: _ => true);
 
     /// <summary>The members of a record in a version, in JSON order.</summary>
     public static IEnumerable<JsonPropertyInfo> MembersOf(Type type, int version) =>
@@ -71,32 +65,84 @@ internal static class RecordTypes
         ValueConverters.SortsOrdinally(type.Type) ? type.Type.GenericTypeArguments[^1] : type.ElementType;
 
     /// <summary>Describes the first problem of a type, ignoring the types that it contains; null if there is none.</summary>
-    public static string? Problem(Type type, int latestVersion)
+    public static string? Problem(Type type, int latestVersion) =>
+        MachineDependence(type) ?? Unreadable(type) ?? VersionProblem(type, latestVersion) ?? LostField(type);
+
+    /// <summary>The first loss of data in a type or its parts. It is the only problem of a value that no replica reads.</summary>
+    /// <remarks>A member's own converter may store a type that has no usable JSON without it.</remarks>
+    public static string? LossWithin(Type root)
     {
-        var kind = type.IsGenericType ? type.GetGenericTypeDefinition() : type;
-        if (Unordered.Contains(kind) || (SortedByCulture.Contains(kind) && HasText(type.GenericTypeArguments[0])))
+        var types = Within([root], TypedJson.Latest, follows: member => member.CustomConverter is null);
+        return types.Select(type => (Unreadable(type) ?? LostField(type)) is { } loss ? PlaceOf(type) + loss : null).FirstText();
+
+        string? PlaceOf(Type part) => (
+            from owner in types.TakeWhile(type => type != part)
+            where HasOwnFields(owner)
+            from member in MembersOf(owner, TypedJson.Latest)
+            where Within([member.PropertyType], TypedJson.Latest, follows: _ => false).Contains(part)
+            select $"at {NameOf(owner)}.{((MemberInfo)member.AttributeProvider!).Name}, ").FirstOrDefault();
+    }
+
+    public static bool IsUnordered(Type type) => Unordered.Contains(KindOf(type));
+
+    public static string NameOf(Type type) =>
+        Nullable.GetUnderlyingType(type) is { } inner ? $"{NameOf(inner)}?"
+        : type.IsArray ? $"{NameOf(type.GetElementType()!)}[]"
+        : type.IsGenericType ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(NameOf))}>"
+        : type.Name;
+
+    public static string? FirstText(this IEnumerable<string?> texts) => texts.OfType<string>().FirstOrDefault();
+
+    private static List<Type> Within(IEnumerable<Type> roots, int version, Func<JsonPropertyInfo, bool> follows)
+    {
+        var found = roots.Distinct().ToList();
+        for (var i = 0; i < found.Count; i++)
+            found.AddRange([.. PartsOf(found[i], version, follows).Except(found)]);
+        return found;
+    }
+
+    private static Type KindOf(Type type) => type.IsGenericType ? type.GetGenericTypeDefinition() : type;
+
+    private static string? MachineDependence(Type type)
+    {
+        if (IsUnordered(type) || (SortedByCulture.Contains(KindOf(type)) && HasText(type.GenericTypeArguments[0])))
             return $"{NameOf(type)} has another order on each replica: use ImmutableSortedDictionary or ImmutableSortedSet";
-        if (SortedImmutable.Contains(kind) && type.GenericTypeArguments[0].GenericTypeArguments.Any(HasText))
+        if (SortedImmutable.Contains(KindOf(type)) && type.GenericTypeArguments[0].GenericTypeArguments.Any(HasText))
             return $"{NameOf(type)} is sorted by each machine's culture: use plain strings as keys, or a table";
-        if (Stacks.Contains(kind))
+        return type == typeof(DateTime) ? "DateTime is read in each machine's time zone: use DateTimeOffset or DateOnly" : null;
+    }
+
+    private static string? Unreadable(Type type)
+    {
+        if (Stacks.Contains(KindOf(type)))
             return $"{NameOf(type)} is read back in reverse: use ImmutableArray";
-        if (type == typeof(DateTime))
-            return "DateTime is read in each machine's time zone: use DateTimeOffset or DateOnly";
         if (type == typeof(object))
             return "a property of type object cannot be read back: give it its type";
+        return OwnContractOf(type) switch
+        {
+            // Its cases would escape these checks.
+            { Kind: JsonTypeInfoKind.Union } =>
+                $"{NameOf(type)} is a union, whose JSON does not name its case: use an abstract record with [JsonDerivedType]",
+            { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null, CreateObject: null, ConstructorAttributeProvider: null } =>
+                $"{NameOf(type)} cannot be read back: give it one public constructor, or name its subtypes with [JsonDerivedType]",
+            _ => null,
+        };
+    }
+
+    private static JsonTypeInfo? OwnContractOf(Type type) =>
+        type.IsEnum || Nullable.GetUnderlyingType(type) is not null ? null : TypedJson.In(TypedJson.Latest).GetTypeInfo(type);
+
+    private static bool HasOwnFields(Type type) => OwnContractOf(type) is { Kind: JsonTypeInfoKind.Object } && !type.IsAbstract;
+
+    private static string? VersionProblem(Type type, int latestVersion)
+    {
         if (type.IsEnum)
             return TypedJson.ValuesOf(type, TypedJson.Latest).Select(value => Late(value.Name, TypedJson.SinceOf(value))).FirstText();
         if (Nullable.GetUnderlyingType(type) is not null)
             return null;
-        var json = TypedJson.In(TypedJson.Latest).GetTypeInfo(type);
-        // Its cases would escape these checks.
-        if (json.Kind == JsonTypeInfoKind.Union)
-            return $"{NameOf(type)} is a union, whose JSON does not name its case: use an abstract record with [JsonDerivedType]";
-        if (json is { Kind: JsonTypeInfoKind.Object, PolymorphismOptions: null, CreateObject: null, ConstructorAttributeProvider: null })
-            return $"{NameOf(type)} cannot be read back: give it one public constructor, or name its subtypes with [JsonDerivedType]";
         var members = MembersOf(type, TypedJson.Latest).ToList();
         return members.Select(OfMember).Append(Late(null, TypedJson.SinceOf(type))).FirstText()
-            ?? (json.Kind == JsonTypeInfoKind.Object && !type.IsAbstract ? IgnoredSince(type, members) ?? LostField(type, members) : null);
+            ?? (HasOwnFields(type) ? IgnoredSince(type, members) : null);
 
         string? OfMember(JsonPropertyInfo member)
         {
@@ -118,14 +164,6 @@ internal static class RecordTypes
             : null;
     }
 
-    public static string NameOf(Type type) =>
-        Nullable.GetUnderlyingType(type) is { } inner ? $"{NameOf(inner)}?"
-        : type.IsArray ? $"{NameOf(type.GetElementType()!)}[]"
-        : type.IsGenericType ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(NameOf))}>"
-        : type.Name;
-
-    public static string? FirstText(this IEnumerable<string?> texts) => texts.OfType<string>().FirstOrDefault();
-
     private static bool HasText(Type type) => type == typeof(string) || type.GenericTypeArguments.Any(HasText);
 
     private static string Misplaced(Type type, string member) =>
@@ -142,11 +180,12 @@ internal static class RecordTypes
         .Select(parameter => Misplaced(type, parameter.Name!))
         .FirstOrDefault();
 
-    private static string? LostField(Type type, List<JsonPropertyInfo> members)
+    private static string? LostField(Type type)
     {
         // Stored rows may have this type. Its owner's name is not part of its value.
-        if (type == typeof(ChangeCaller))
+        if (type == typeof(ChangeCaller) || !HasOwnFields(type))
             return null;
+        var members = MembersOf(type, TypedJson.Latest).ToList();
         // The compiler names the field of a property <Name>k__BackingField.
         var fields = WithBases(type).SelectMany(one => one.GetFields(Own))
             .Select(one => one.Name.TrimStart('<', '_').Split('>')[0]).ToList();
@@ -155,7 +194,7 @@ internal static class RecordTypes
             : null;
     }
 
-    private static IEnumerable<Type> PartsOf(Type type, int version)
+    private static IEnumerable<Type> PartsOf(Type type, int version, Func<JsonPropertyInfo, bool> follows)
     {
         if (Nullable.GetUnderlyingType(type) is { } inner)
             return [inner];
@@ -164,7 +203,7 @@ internal static class RecordTypes
         {
             JsonTypeInfoKind.Object =>
             [
-                .. MembersOf(type, version).Select(member => member.PropertyType),
+                .. MembersOf(type, version).Where(follows).Select(member => member.PropertyType),
                 .. DerivedFrom(type, version).Select(derived => derived.DerivedType),
             ],
             JsonTypeInfoKind.None => type.GenericTypeArguments,

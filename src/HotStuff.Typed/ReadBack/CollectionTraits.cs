@@ -39,6 +39,7 @@ internal sealed class CollectionTraits
         Element = parts is [var single] ? single : typeof(KeyValuePair<,>).MakeGenericType(parts);
         DependsOnValue = !_type.IsSZArray && !Sequences.Contains(kind);
         IsPlain = !DependsOnValue || Lists.Contains(kind) || (Keyed.Contains(kind) && StoredType.IsScalarType(parts[0]));
+        IsUnordered = RecordTypes.IsUnordered(_type);
         _uninitialized = kind == typeof(ImmutableArray<>) ? TypedJson.ZeroOf(_type) : null;
     }
 
@@ -49,6 +50,9 @@ internal sealed class CollectionTraits
 
     /// <summary>False if the type promises no more than its elements in their order.</summary>
     public bool DependsOnValue { get; }
+
+    /// <summary>Whether the type promises no order of its elements. No row has such a type.</summary>
+    public bool IsUnordered { get; }
 
     public static bool Supports(Type type) => type.IsAssignableTo(typeof(IEnumerable)) || Memories.Contains(KindOf(type));
 
@@ -67,7 +71,8 @@ internal sealed class CollectionTraits
 
     /// <summary>Whether a value behaves unlike the class that is read: a subclass, or a set behind an interface of lists.</summary>
     public bool NeedsItsClass(object value) =>
-        DependsOnValue && (_type.IsInterface ? ClassOf(value).IsKeyed : value.GetType() != _type && IsOwn(value.GetType()));
+        DependsOnValue
+        && (_type.IsInterface ? ClassOf(value).IsKeyed && !IsUnordered : value.GetType() != _type && IsOwn(value.GetType()));
 
     public bool HasSameComparers(object value, object copy) =>
         !DependsOnValue || CustomComparersOf(value).SequenceEqual(CustomComparersOf(copy));

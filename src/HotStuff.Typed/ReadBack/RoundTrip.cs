@@ -2,11 +2,12 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
+using Part = (string Path, object? Value, HotStuff.Typed.StoredType Type);
 
 namespace HotStuff.Typed;
 
 /// <summary>Reads a value's JSON back, and compares the copy with the value. From typed format 4, the verdict decides a response.</summary>
-/// <remarks>It never serializes the value again, because a converter or a lazy sequence may have effects.</remarks>
+/// <remarks>It never serializes a row again, because a converter or a lazy sequence may have effects.</remarks>
 internal static class RoundTrip
 {
     public const string InvalidText = " has half of a surrogate pair, which would be read back as U+FFFD: cut text only between characters";
@@ -14,14 +15,14 @@ internal static class RoundTrip
     private const string Changed = " would be read back with another value: check its constructor, accessors and JSON attributes";
 
     /// <summary>Names the member that storage would lose or change, and says why; null if there is none.</summary>
-    public static string? Problem(object? value, ReadOnlySpan<byte> json, StoredType type, bool hasInvalidText)
+    /// <remarks>The text about a secret quotes no key of a dictionary, and no message of an exception.</remarks>
+    public static string? Problem(object? value, ReadOnlySpan<byte> json, StoredType type, bool hasInvalidText, bool isSecret = false)
     {
         if (!hasInvalidText && type.IsSafe(value))
             return null;
         var problem = TryRead(json, type, out var copy) is { } failure
-            ? UnreadablePart.Describe(json, type, failure)
-            : Difference(value, copy, type)
-                ?? (hasInvalidText ? InvalidText : JsonDifference(json, TypedJson.Write(copy, type.Json, JsonText.Utf8)));
+            ? UnreadablePart.Describe(json, type, failure, isSecret)
+            : Difference(value, copy, type) ?? (hasInvalidText ? InvalidText : JsonDifference(json, copy, type, isSecret));
         return problem is null ? null : RecordTypes.NameOf(type.Json.Type) + problem;
     }
 
@@ -61,8 +62,19 @@ internal static class RoundTrip
                 return " would lose its comparer: use the default one or StringComparer.Ordinal, or set it in the record's constructor";
         }
 
-        using var others = type.PartsOf(copy).GetEnumerator();
-        foreach (var part in type.PartsOf(value))
+        var difference = Difference(type.PartsOf(value), type.PartsOf(copy));
+        if (difference is not null && type.Collection is { IsUnordered: true })
+            difference = Difference(Sorted(value), Sorted(copy));
+        return difference ?? type.Exactly(value).Unstored?.Difference(value, copy);
+
+        IEnumerable<Part> Sorted(object elements) => type.PartsOf(elements)
+            .OrderBy(part => SortedJson.Of(TypedJson.Write(part.Value, part.Type.Json, JsonText.Utf8)), StringComparer.Ordinal);
+    }
+
+    private static string? Difference(IEnumerable<Part> parts, IEnumerable<Part> partsOfCopy)
+    {
+        using var others = partsOfCopy.GetEnumerator();
+        foreach (var part in parts)
         {
             if (!others.MoveNext())
                 return Changed;
@@ -70,7 +82,7 @@ internal static class RoundTrip
                 return part.Path + difference;
         }
 
-        return others.MoveNext() ? Changed : type.Exactly(value).Unstored?.Difference(value, copy);
+        return others.MoveNext() ? Changed : null;
     }
 
     private static bool IgnoresCase(JsonNode? node) => node is JsonObject members
@@ -78,10 +90,22 @@ internal static class RoundTrip
         : node is JsonArray elements && elements.Any(IgnoresCase);
 
     /// <summary>Covers the parts that only their JSON shows: values with a converter, and lazy sequences.</summary>
-    private static string? JsonDifference(ReadOnlySpan<byte> json, ReadOnlySpan<byte> jsonOfCopy)
+    private static string? JsonDifference(ReadOnlySpan<byte> json, object? copy, StoredType type, bool isSecret)
     {
-        if (json.SequenceEqual(jsonOfCopy))
+        var jsonOfCopy = TypedJson.Write(copy, type.Json, JsonText.Utf8);
+        if (json.SequenceEqual(jsonOfCopy) || (type.HasUnorderedPart && SortedJson.Of(json) == SortedJson.Of(jsonOfCopy)))
             return null;
+        return NameOfFirstDifference(json, jsonOfCopy) switch
+        {
+            null => null,
+            { Length: > 0 } name when !isSecret || type.HasMemberNamed(name) => $", at \"{name}\",{Changed}",
+            _ => Changed,
+        };
+    }
+
+    /// <summary>The last name before the difference, which is empty if there is no such name; null if there is no difference.</summary>
+    private static string? NameOfFirstDifference(ReadOnlySpan<byte> json, ReadOnlySpan<byte> jsonOfCopy)
+    {
         var value = new Utf8JsonReader(json);
         var copy = new Utf8JsonReader(jsonOfCopy);
         ReadOnlySpan<byte> name = [];
@@ -95,7 +119,7 @@ internal static class RoundTrip
                 if (!(Skip(ref copy, JsonTokenType.PropertyName) && Skip(ref copy, JsonTokenType.StartArray)
                     && Skip(ref copy, JsonTokenType.EndArray)))
                 {
-                    return name.IsEmpty ? Changed : $", at \"{Encoding.UTF8.GetString(name)}\",{Changed}";
+                    return Encoding.UTF8.GetString(name);
                 }
             }
         }

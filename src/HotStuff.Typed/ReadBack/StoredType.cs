@@ -63,12 +63,19 @@ internal sealed class StoredType
 
     public StoredType Element => field ??= Other(Collection!.Element);
 
+    public bool HasUnorderedPart => Contained.Exists(RecordTypes.IsUnordered);
+
+    private List<Type> Contained => field ??= RecordTypes.Within([Json.Type], _rules.Version);
+
     public static StoredType Of(Type type, JsonRules rules) =>
         Known.GetOrAdd((Nullable.GetUnderlyingType(type) ?? type, rules), key => new StoredType(key.Type, key.Rules));
 
     public static bool IsScalarType(Type type) => type.IsPrimitive || type.IsEnum || Scalars.Contains(type);
 
     public StoredType Other(Type type) => Of(type, _rules);
+
+    /// <summary>Whether the type or one of its parts has a member with this name in JSON.</summary>
+    public bool HasMemberNamed(string name) => Contained.Exists(part => Other(part).Json.Properties.Any(member => member.Name == name));
 
     /// <summary>The subtype that a record has.</summary>
     public StoredType Exactly(object value) =>

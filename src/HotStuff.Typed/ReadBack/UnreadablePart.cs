@@ -10,13 +10,13 @@ internal static class UnreadablePart
     private const int MaxDepth = 8;
     private const int ExtraBytes = 64 * 1024;
 
-    public static string Describe(ReadOnlySpan<byte> json, StoredType type, Exception failure)
+    public static string Describe(ReadOnlySpan<byte> json, StoredType type, Exception failure, bool isSecret)
     {
         using var document = JsonDocument.Parse(json.ToArray());
-        return Describe(document.RootElement, type, failure, MaxDepth, json.Length + ExtraBytes);
+        return Describe(document.RootElement, type, failure, isSecret, MaxDepth, json.Length + ExtraBytes);
     }
 
-    private static string Describe(JsonElement json, StoredType declared, Exception failure, int depth, int budget)
+    private static string Describe(JsonElement json, StoredType declared, Exception failure, bool isSecret, int depth, int budget)
     {
         var type = SubtypeOf(json, declared);
         foreach (var part in PartsOf(json, type).Where(part => !part.Type.IsAlwaysSafe && part.Json.ValueKind != JsonValueKind.Null))
@@ -26,13 +26,13 @@ internal static class UnreadablePart
             if (depth == 0 || budget < 0)
                 break;
             if (RoundTrip.TryRead(bytes, part.Type, out _) is { } cause)
-                return part.Path + Describe(part.Json, part.Type, cause, depth - 1, budget);
+                return part.Path + Describe(part.Json, part.Type, cause, isSecret, depth - 1, budget);
         }
 
         if (PlainRecords.UnboundParameterOf(type.Json) is { } parameter)
             return $" cannot be read back: its constructor's parameter {parameter} needs a property of the same name and type";
         return type.Collection is null or { IsPlain: true }
-            ? $" cannot be read back: {failure.Message.TrimEnd('.')}"
+            ? $" cannot be read back: {(isSecret ? $"reading it throws {failure.GetType().Name}" : failure.Message.TrimEnd('.'))}"
             : $" cannot be read back as {RecordTypes.NameOf(type.Json.Type)}: "
                 + "use ImmutableArray, byte[], or an immutable sorted collection whose keys are comparable";
     }
