@@ -360,7 +360,7 @@ public sealed class TypedClient
     private async Task<(TAnswer Answer, Receipt? Receipt)> SubmitCommandAsync<TAnswer>(
         ICommand<TAnswer> command, string? request, bool withReceipt, CancellationToken cancellation)
     {
-        var isNamed = !string.IsNullOrEmpty(request);
+        var isNamed = AbsentKey.IsIdentifier(request);
         using var span = RequestSpan.Start("send", command);
         try
         {
