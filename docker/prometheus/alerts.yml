@@ -227,6 +227,30 @@ groups:
           summary: The member {{ $labels.member }} uses {{ $value | humanizePercentage }} of its room for stored responses.
           manual: docs/operate/request-identifiers.md#when-a-share-fills-up
 
+      - alert: HotStuffValuesMissing
+        expr: hotstuff_values_missing > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} lacks {{ $value }} private values."
+          manual: docs/operate/private-values.md#find-a-missing-value
+
+      - alert: HotStuffValueHostDegraded
+        expr: hotstuff_finding{code="privateValuesDegraded"} unless on (job, instance) hotstuff_values_missing > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has a problem with private values, which its log names."
+          manual: docs/operate/private-values.md#find-a-missing-value
+
+      - alert: HotStuffValuesSetAside
+        expr: hotstuff_values_set_aside > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $value }} private values that the chain does not know, and deletes them within 30 days."
+          manual: docs/operate/restore.md#keep-private-values
+
       - alert: HotStuffTableOperations
         expr: max by (job, name) (hotstuff_table_operations_peak / ignoring (name) group_left hotstuff_table_operations_limit) > 0.5
         for: 1m

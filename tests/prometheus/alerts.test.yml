@@ -522,6 +522,24 @@ tests:
         exp_samples:
           - { labels: '{alertname="HotStuffResponseQuota", member="alpha"}', value: 1 }
 
+  - name: one host lacks private values, another cannot write its backup, and a third has set values aside
+    interval: 1m
+    input_series:
+      - { series: 'hotstuff_finding{job="hotstuff", instance="a", code="privateValuesDegraded"}', values: 1x10 }
+      - { series: 'hotstuff_finding{job="hotstuff", instance="b", code="privateValuesDegraded"}', values: 1x10 }
+      - { series: 'hotstuff_values_missing{job="hotstuff", instance="a"}', values: 2x10 }
+      - { series: 'hotstuff_values_missing{job="hotstuff", instance="b"}', values: 0x10 }
+      - { series: 'hotstuff_values_set_aside{job="hotstuff", instance="b"}', values: 0x10 }
+      - { series: 'hotstuff_values_set_aside{job="hotstuff", instance="c"}', values: 3x10 }
+    promql_expr_test:
+      - { expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})', eval_time: 4m, exp_samples: [] }
+      - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 6m
+        exp_samples:
+          - { labels: '{alertname="HotStuffValuesMissing", instance="a"}', value: 1 }
+          - { labels: '{alertname="HotStuffValueHostDegraded", instance="b"}', value: 1 }
+          - { labels: '{alertname="HotStuffValuesSetAside", instance="c"}', value: 1 }
+
   - name: a scan of a growing table nears its budget
     interval: 1m
     input_series:

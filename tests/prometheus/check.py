@@ -23,6 +23,8 @@ MAY_BE_MISSING = {
     "hotstuff_request_time_seconds_total",
     "hotstuff_table_operations_limit",
     "hotstuff_table_operations_peak",
+    "hotstuff_values_missing",
+    "hotstuff_values_set_aside",
 }
 
 failures = 0

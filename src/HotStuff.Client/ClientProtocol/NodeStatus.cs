@@ -46,7 +46,7 @@ public sealed record NodeStatus
     /// <summary>Whether the replica is about to stop. It keeps responding until then.</summary>
     public bool IsStopping { get; init; }
 
-    /// <summary>Why the replica says that it is not ready. Only clients get these.</summary>
+    /// <summary>The replica's findings that are <see cref="Finding.IsInStatus"/>. Only clients get these.</summary>
     internal ImmutableArray<Finding> Findings { get; init; } = [];
 
     /// <summary>The validators against which the replica has evidence of this epoch.</summary>

@@ -40,7 +40,10 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
             : Validators.Count(one => !one.Findings.Any(finding => finding.FailsReadiness)) < Verdict.Working ? "vote"
             : "are ready";
         yield return $"{Verdict.Headline}: {Verdict.Working} of {_committee.Size} replicas {verb}, and a commit needs {_committee.Quorum}.";
-        var all = Validators.SelectMany(one => one.Findings.Select(finding => (one.Replica, Finding: finding)));
+        // The verdict does not depend on observers, but a member without a vote holds private values too.
+        var notices = chain.Observers.Select(one => one.Status).OfType<NodeStatus>()
+            .SelectMany(one => one.Findings.Where(finding => !finding.FailsReadiness).Select(finding => (one.Replica, Finding: finding)));
+        var all = Validators.SelectMany(one => one.Findings.Select(finding => (one.Replica, Finding: finding))).Concat(notices);
         foreach (var same in all.OrderBy(one => !one.Finding.FailsReadiness).GroupBy(one => one.Finding.ToString(), one => one.Replica))
             yield return $"  {names.Labels(same)}: {same.Key}";
     }
@@ -72,7 +75,7 @@ internal sealed class ChainHealth(ChainStatus chain, OwnerNames names, ChainStat
         };
 
         // A faulty replica can begin an approved epoch before its new validators run. No answer says whether they have.
-        if (chain.Replicas.Count(status => status is { Findings.IsEmpty: true }) < _committee.Quorum
+        if (chain.Replicas.Count(status => status?.Findings.Any(one => one.FailsReadiness) == false) < _committee.Quorum
             && chain.Replicas.Any(status => status is not null)
             && _committee.Contains(replica)
             && chain.Epochs?.Find(new Epoch(_committee.Epoch.Number - 1))?.Committee.Contains(replica) == false)

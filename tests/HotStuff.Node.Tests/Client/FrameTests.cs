@@ -119,6 +119,7 @@ public sealed class FrameTests
             BlocksFetched = 21,
             SnapshotsFetched = 22,
             EvidenceCount = 23,
+            ValueHost = new string('a', 64),
             Findings = [new(ReplicaCondition.Diverged, 70), new(ReplicaCondition.TooFewPeers, 0, 2), new(ReplicaCondition.Paused)],
             DivergedAt = new Height(70),
             Evidence = [new byte[] { 24, 25 }, new byte[] { 26 }],
@@ -138,7 +139,8 @@ public sealed class FrameTests
         };
 
         AssertSurvives(status);
-        AssertSurvives(status with { StateDigest = null, Evidence = [], RulesVersion = null, PendingEpoch = null });
+        AssertSurvives(status with { StateDigest = null, Evidence = [], RulesVersion = null, PendingEpoch = null, ValueHost = null });
+        Assert.Null(WireValues.Status(default, new StatusReply { ValueHost = ByteString.CopyFrom(new byte[31]) }).ValueHost);
 
         static void AssertSurvives(NodeStatus status)
         {

@@ -87,6 +87,26 @@ public sealed class ChainHealthTests
     }
 
     [Fact]
+    public void Problems_with_private_values_are_shown_for_validators_and_observers_and_leave_all_replicas_ready()
+    {
+        var lacking = WireValues.ToWire(0, WireValues.Status(default, Good) with { Findings = [new(PrivateValuesDegraded, 2)] });
+        var observer = WireValues.Status(new ReplicaId(7), Good) with { Findings = [new(PrivateValuesDegraded, 0)] };
+
+        var health = new ChainHealth(Of(lacking, lacking, Good, Good).Chain with { Observers = [new(Four.Validators[0], observer)] }, Names);
+
+        // A caller of 0.7.0 skips the finding, and believes the condition.
+        Assert.Equal((uint)Ready, lacking.Condition);
+        Assert.Equal(
+            [
+                "Healthy: 4 of 4 replicas are ready, and a commit needs 3.",
+                "  r0, r1: private values are missing (2)",
+                "  r7: its host has a problem with private values",
+            ],
+            health.Lines().Select(line => line.Split("; see \"Find a missing value\"")[0]));
+        Assert.Null(health.Failure());
+    }
+
+    [Fact]
     public void A_liar_gets_one_line_for_each_code_whatever_its_numbers() => Assert.All((long[])[long.MinValue, 0, long.MaxValue], number =>
     {
         var liar = new StatusReply(Good);
@@ -103,6 +123,7 @@ public sealed class ChainHealthTests
 
         Assert.Equal(["  r4: a new validator in epoch 2; if it has never run, start it with that epoch's file"], Advice(up, up, null, null));
         Assert.Empty(Advice(up, up, up, null));
+        Assert.DoesNotContain("a new validator", string.Concat(Advice(up, up, up with { Findings = [new(PrivateValuesDegraded)] }, null)), StringComparison.Ordinal);
         Assert.Empty(Advice(null, null, null, null));
 
         IEnumerable<string> Advice(params NodeStatus?[] replies) =>

@@ -47,6 +47,7 @@ public sealed class EveryOutputTests : Akka.TestKit.Xunit2.TestKit
         [ClientCutOff] = ("client reaches too few", "healthy", report => report),
         [ResponsesNearlyFull] = ("take 700 of 900 bytes", "healthy", report => report with { Responses = [new("all", "withId", 700, 900)] }),
         [StateInMemory] = ("response quota", "healthy", report => report),
+        [PrivateValuesDegraded] = ("private values are missing (2): a.example is not reachable", "healthy", report => report),
     };
 
     private static readonly Dictionary<ReplicaCondition, (string State, string Verdict, Func<NodeReport, NodeReport> Change)> OfPeer = new()
@@ -87,7 +88,7 @@ public sealed class EveryOutputTests : Akka.TestKit.Xunit2.TestKit
         var health = await new NodeObserver(node, TimeProvider.System).CheckAsync();
 
         var finding = Assert.Single(health.Findings);
-        var isReady = code is ResponsesNearlyFull or StateInMemory;
+        var isReady = code is ResponsesNearlyFull or StateInMemory or PrivateValuesDegraded;
         Assert.Equal(code, finding.Code);
         Assert.Contains(Own[code].Text, finding.Text, StringComparison.Ordinal);
 
@@ -107,12 +108,13 @@ public sealed class EveryOutputTests : Akka.TestKit.Xunit2.TestKit
 
         var log = new HealthLog(observer: null!, Sys.Log, TimeProvider.System);
         log.Note(health.Findings);
-        await EventFilter.Warning($"{(isReady ? "" : "not ready: ")}{finding}").ExpectOneAsync(() => Task.Run(() => log.Note(health.Findings)));
+        await EventFilter.Warning($"{(isReady ? "" : "not ready: ")}{finding}")
+            .ExpectAsync(code == PrivateValuesDegraded ? 0 : 1, () => Task.Run(() => log.Note(health.Findings)));
 
-        // Other processes get neither a notice, nor the words that the node has added.
+        // Other processes get neither the other notices, nor the words that the node has added.
         var status = StatusOf(node, health.Report is null ? null : health.ToStatus(), Good, Good);
         var shown = code == NotRunning ? new(NoAnswer) : code == Hung ? finding : finding with { Detail = null };
-        Assert.Equal(isReady ? [] : [$"  r1: {shown}"], status.Lines().Skip(1));
+        Assert.Equal(isReady && code != PrivateValuesDegraded ? [] : [$"  r1: {shown}"], status.Lines().Skip(1));
         if (health.Report is null)
             return;
 
@@ -179,6 +181,8 @@ public sealed class EveryOutputTests : Akka.TestKit.Xunit2.TestKit
         var report = Own[code].Change(node.Report! with { Responses = [] });
         node.Answer = _ => report is null ? throw new OperationCanceledException() : Task.FromResult(report);
         (node.SignerProblem, node.WouldMoveToDisk, node.IsRemoved) = (code == NoSigner ? "it is away" : null, code == StateInMemory, code == Removed);
+        // Values that are only set aside are no finding.
+        node.Counters.Values = code == PrivateValuesDegraded ? new(2, 0, ["a.example is not reachable"], []) : new(0, SetAside: 3, [], []);
         if (code == Paused)
             node.Pause();
         if (code == NotRunning)

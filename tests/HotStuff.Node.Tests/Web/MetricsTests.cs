@@ -45,6 +45,7 @@ public sealed partial class MetricsTests
         NodeInstruments.CommitLatency.Record(0.01, NodeInstruments.Tag(server.Node.Self));
         NodeInstruments.BlockCommands.Record(4, NodeInstruments.Tag(server.Node.Self));
         server.Node.Expiries[Expiring.HttpCertificate] = () => DateTimeOffset.UnixEpoch;
+        server.Node.Counters.Values = new(0, 0, [], []);
         Hang(server);
         GC.Collect();
         Assert.Throws<InvalidOperationException>(Fail);
@@ -74,6 +75,7 @@ public sealed partial class MetricsTests
         server.Node.Counters.Refused(Refusal.BadSignature);
         server.Node.Counters.Unpaid(new ReplicaId(2), 300);
         server.Node.Counters.Unpaid(new ReplicaId(2), 400);
+        server.Node.Counters.Values = new(Missing: 2, SetAside: 3, [], []);
         server.Node.Links.Count(LinkRefusal.TooMany);
         TransportCounters.Of(server.Node.ConsensusSystem).Count(TransportRefusal.NotAPeer);
 
@@ -87,6 +89,7 @@ public sealed partial class MetricsTests
         Assert.Equal(70, Value(metrics, "hotstuff_commands_total"));
         Assert.Equal(512, Value(metrics, "hotstuff_mempool_bytes"));
         Assert.Equal(1, Value(metrics, "hotstuff_ready"));
+        Assert.Equal((2, 3), (Value(metrics, "hotstuff_values_missing"), Value(metrics, "hotstuff_values_set_aside")));
         Assert.Equal(1, Value(metrics, "hotstuff_views_entered_total", "timeoutCertificate"));
         // A rate over a series that begins with its first event misses that event.
         Assert.Equal(0, Value(metrics, "hotstuff_views_entered_total", "start"));

@@ -16,6 +16,9 @@ internal sealed record Finding(ReplicaCondition Code, long? Value = null, long? 
     /// <summary>Whether the replica cannot be counted on for a quorum.</summary>
     public bool PreventsWork => Impact > Impact.Clients;
 
+    /// <summary>Whether a replica tells its clients of it.</summary>
+    public bool IsInStatus => FailsReadiness || Code == ReplicaCondition.PrivateValuesDegraded;
+
     public string Text => HealthTable.RowOf(this).Text;
 
     public string? NextStep => HealthTable.RowOf(this).NextStep;

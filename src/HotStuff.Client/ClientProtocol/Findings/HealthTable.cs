@@ -100,6 +100,11 @@ internal static class HealthTable
             Impact.Notice,
             "the chain now has a response quota, which can fill the memory",
             "restart this replica to move its state to disk"),
+        // Any sender can withhold a value, so this must not take a replica out of service.
+        (PrivateValuesDegraded, var missing, _, var causes) => new(
+            Impact.Notice,
+            (missing > 0 ? $"private values are missing ({missing})" : "its host has a problem with private values") + Opt($": {causes}"),
+            "see \"Find a missing value\" in docs/operate/private-values.md"),
 
         // The number of unheard validators is given only if the fault may be with the replica that reports them.
         (Disconnected or Silent, not null, _, _) => new(Impact.Unseen, "not heard by this replica, which may be cut off"),

@@ -37,6 +37,7 @@ internal enum ReplicaCondition
     Removed = 28,
     ClientDenied = 29,
     ClientCutOff = 30,
+    PrivateValuesDegraded = 31,
 
     // What one replica, or the caller of a status, finds about a validator.
     Disconnected = 40,

@@ -39,7 +39,7 @@ internal static class WireFindings
             : [.. findings.DistinctBy(one => one.Code).Select(one => one.Code == Hung ? one with { Detail = request } : one)];
     }
 
-    // A replica speaks only for itself, and sends only what fails its readiness.
+    // A replica speaks only for itself.
     private static bool IsKnown(uint code) =>
-        (ReplicaCondition)code is > Ready and < Disconnected and var known && Enum.IsDefined(known) && new Finding(known).FailsReadiness;
+        (ReplicaCondition)code is > Ready and < Disconnected and var known && Enum.IsDefined(known) && new Finding(known).IsInStatus;
 }

@@ -36,6 +36,8 @@ internal sealed class HealthLog(NodeObserver observer, ILoggingAdapter log, Time
     /// <summary>Logs a change once two consecutive polls show it.</summary>
     public void Note(IReadOnlyList<Finding> findings)
     {
+        // The host of private values logs each of its problems itself.
+        findings = [.. findings.Where(one => one.Code != ReplicaCondition.PrivateValuesDegraded)];
         foreach (var finding in findings.Where(one => _seen.Any(seen => seen.Code == one.Code) && _logged.Add(one.Code)))
         {
             log.Warning("{0}{1}", finding.FailsReadiness ? "not ready: " : "", finding);

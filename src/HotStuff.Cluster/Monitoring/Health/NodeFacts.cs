@@ -26,6 +26,9 @@ internal sealed record NodeFacts(ReplicaId Self, EpochConfiguration Epoch, Owner
     /// <summary>The last findings about the <see cref="OwnClients"/>.</summary>
     public IReadOnlyList<Finding> Clients { get; init; } = [];
 
+    /// <inheritdoc cref="NodeCounters.Values"/>
+    public ValueReport? Values { get; init; }
+
     public static NodeFacts Of(IOperatedNode node, NodeReport? report) => new(node.Self, node.Configuration, node.Owners, report)
     {
         IsRunning = !node.ConsensusSystem.WhenTerminated.IsCompleted,
@@ -34,5 +37,6 @@ internal sealed record NodeFacts(ReplicaId Self, EpochConfiguration Epoch, Owner
         WouldMoveToDisk = node.WouldMoveToDisk,
         SignerProblem = node.SignerProblem,
         Clients = node.OwnClients.Findings,
+        Values = node.Counters.Values,
     };
 }

@@ -10,6 +10,9 @@ internal sealed class NodeHealth(NodeFacts facts)
     /// <summary>Allowed lag of execution behind commits, in blocks, and of commits behind certificates, in views.</summary>
     public const int MaxLag = 100;
 
+    // The host's log has all of them.
+    private const int MaxValueProblems = 3;
+
     /// <summary>Null if the node did not respond.</summary>
     public NodeReport? Report => facts.Report;
 
@@ -41,7 +44,7 @@ internal sealed class NodeHealth(NodeFacts facts)
     public static NodeHealth Of(IOperatedNode node, NodeReport? report) => new(NodeFacts.Of(node, report));
 
     /// <summary>The status for clients. The node must have responded.</summary>
-    public NodeStatus ToStatus() => Report!.Status with { Findings = [.. Problems] };
+    public NodeStatus ToStatus() => Report!.Status with { Findings = [.. Findings.Where(finding => finding.IsInStatus)] };
 
     private static IEnumerable<Finding> Find(NodeFacts facts)
     {
@@ -55,6 +58,7 @@ internal sealed class NodeHealth(NodeFacts facts)
             .. facts.Report is { } report ? [.. OfState(report), .. OfPeers(facts, report), .. OfProgress(report)] : (Finding?[])[],
             .. facts.Clients,
             .. facts.Report?.Responses is { } shares ? OfResponses(facts, shares) : [],
+            facts.Values is { } values ? OfValues(values) : null,
         ];
         return findings.OfType<Finding>();
     }
@@ -118,6 +122,10 @@ internal sealed class NodeHealth(NodeFacts facts)
                 : null,
         ];
     }
+
+    private static Finding? OfValues(ValueReport values) => values.Problems.Count > 0
+        ? new(PrivateValuesDegraded, values.Missing) { Detail = string.Join("; ", values.Problems.Take(MaxValueProblems)) }
+        : values.Missing > 0 ? new(PrivateValuesDegraded, values.Missing) : null;
 
     private static bool IsStarting(NodeReport report) => report.Protocol is null || report.Busy is { IsStarting: true };
 

@@ -46,6 +46,7 @@ internal sealed class NodeMetrics : IDisposable
         ObserveBackupAndArchive(node);
         ObserveQuotas(node);
         ObserveResponses(node);
+        ObservePrivateValues(node.Counters);
         _answering = Gauge("hotstuff.answering", null, "1 if the replica responds, else 0", () => Report is null ? 0 : 1);
         Gauge("hotstuff.ready", null, "1 if the replica is ready (/readyz), else 0", () => _health?.IsReady == true ? 1 : 0);
         _meter.CreateObservableGauge(
@@ -303,6 +304,12 @@ internal sealed class NodeMetrics : IDisposable
                 yield return new(value(share), _replica, new("member", member), new("commands", share.Commands));
             }
         }
+    }
+
+    private void ObservePrivateValues(NodeCounters counters)
+    {
+        Gauge("hotstuff.values_missing", "{value}", "Private values that the host should hold, but lacks", () => counters.Values?.Missing);
+        Gauge("hotstuff.values_set_aside", "{value}", "Private values that the chain does not know", () => counters.Values?.SetAside);
     }
 
     private ObservableGauge<long> Gauge(string name, string? unit, string description, Func<long?> value) =>
