@@ -17,6 +17,9 @@ internal enum InspectedView
     Storage,
     Unmigrated,
     History,
+
+    /// <summary>Not a view of the state: only a running host has it.</summary>
+    Values,
 }
 
 /// <summary>Asks for one page of a view.</summary>

@@ -115,7 +115,9 @@ internal sealed class InspectCommand : FileCommand
         try
         {
             var (command, arguments) = OperatorPalettes.Catalog.Find(["inspect", .. words]);
-            return InspectPalette.RequestOf(command.Name, arguments);
+            return InspectPalette.RequestOf(command.Name, arguments) is { View: not InspectedView.Values } request
+                ? request
+                : throw ProblemException.Usage("a backup has no private values: use 'hotstuff pbm inspect values', or 'hotstuff drill'");
         }
         catch (CommandProblemException problem)
         {

@@ -22,6 +22,30 @@ public sealed class PaletteTests : PaletteTest
     }
 
     [Fact]
+    public async Task Inspect_values_lists_the_missing_ones_first_and_continues_after_the_list_has_changed()
+    {
+        Assert.Equal("this node has no private values", await ProblemAsync("inspect values"));
+        var ids = Enumerable.Range(1, 3).Select(i => new Guid(i, 0, 0, new byte[8])).ToArray();
+        ListedValue[] values = [new("alpha", ids[0], DateTimeOffset.UnixEpoch), new("beta", ids[2], null), new("beta", ids[1], null)];
+        Node.Counters.Values = new(Missing: 9, SetAside: 1, [], values);
+
+        var first = await ResultAsync("inspect values -n 1");
+        Node.Counters.Values = new(Missing: 1, SetAside: 1, [], values[..2]);
+
+        Assert.Equal($"{ids[1]}", (string?)Assert.Single(first.Data["items"]!.AsArray())!["id"]);
+        Assert.StartsWith("9 missing and 1 set aside, of which the host lists 3; for more values, repeat", first.Note, StringComparison.Ordinal);
+        Assert.Equal(
+            [
+                "state     sender  id                                    kept until",
+                $"missing   beta    {ids[2]}  -",
+                $"setAside  alpha   {ids[0]}  1970-01-01T00:00:00.000Z",
+                "1 missing and 1 set aside",
+            ],
+            await LinesAsync($"inspect values -c {first.Data["next"]}"));
+        Assert.Contains("the cursor '7' is not from this list", await UsageProblemAsync("inspect values -c 7"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task View_and_leader_are_shown_with_the_addresses_of_the_leader()
     {
         Assert.Equal(

@@ -37,6 +37,7 @@ internal sealed class InspectPalette : ICommandPalette
         View("block", "HEIGHT", "Lists the decoded commands of a committed block", Limit, Cursor),
         View("refusals", operand: null, "Lists recent refusals with caller and reason, newest first", Caller, Limit, Cursor),
         View("unmigrated", operand: null, "Lists the rows that a new version failed to read, index or migrate", Limit, Cursor),
+        View("values", operand: null, "Lists the private values that this host lacks, and those that it has set aside", Limit, Cursor),
     ];
 
     /// <exception cref="CommandProblemException">An argument is invalid.</exception>
@@ -89,9 +90,11 @@ internal sealed class InspectPalette : ICommandPalette
 
     private static async Task<CommandAnswer> ShowAsync(OperatorContext context, ViewRequest request, CancellationToken cancellation)
     {
-        var replica = context.Node.Inspected ?? throw new CommandProblemException("this node cannot be inspected");
         try
         {
+            if (request.View == InspectedView.Values)
+                return await ShowValuesAsync(context.Node, request, cancellation);
+            var replica = context.Node.Inspected ?? throw new CommandProblemException("this node cannot be inspected");
             var (height, page) = await replica.ListAsync(request, cancellation);
             return ResultOf(request, page.ToJson(height));
         }
@@ -99,6 +102,32 @@ internal sealed class InspectPalette : ICommandPalette
         {
             throw new CommandProblemException(problem.Message, problem.IsUsage);
         }
+    }
+
+    private static async Task<CommandResult> ShowValuesAsync(IOperatedNode node, ViewRequest request, CancellationToken cancellation)
+    {
+        var report = node.Counters.Values ?? throw new CommandProblemException("this node has no private values");
+        var paging = new Paging(request.Limit, request.Cursor);
+        if (request.Cursor?.Split('/') is not (null or [_, _, _]))
+            throw paging.BadCursor();
+        // The list changes between pages, so the cursor is a key.
+        var rest = report.Values.Where(value => string.CompareOrdinal(KeyOf(value), request.Cursor) > 0);
+        var page = paging.Take(rest.OrderBy(KeyOf, StringComparer.Ordinal), sizeOf: _ => 0, KeyOf, value => new JsonObject
+        {
+            ["state"] = StateOf(value),
+            ["sender"] = value.Sender,
+            ["id"] = $"{value.Id}",
+            ["keptUntil"] = Shown.Time(value.SetAsideUntil),
+        }).ToJson((await node.ReportAsync(withDigest: false, cancellation)).Status.Executed);
+        (page["missing"], page["setAside"]) = (report.Missing, report.SetAside);
+        var result = ResultOf(request, page);
+        var listed = report.Values.Count < report.Missing + report.SetAside ? $", of which the host lists {report.Values.Count}" : "";
+        var more = page["next"] is null ? "" : $"; {result.Note}";
+        return result with { Note = $"{report.Missing} missing and {report.SetAside} set aside{listed}{more}" };
+
+        static string StateOf(ListedValue value) => value.SetAsideUntil is null ? "missing" : "setAside";
+
+        static string KeyOf(ListedValue value) => $"{StateOf(value)}/{value.Sender}/{value.Id}";
     }
 
     private static RowSelection RowsOf(CommandArguments arguments) => new(arguments.Operand!)
