@@ -5,7 +5,7 @@ namespace HotStuff.PrivateValues;
 /// running chain, mark the field with <see cref="SinceAttribute"/>. The chain needs authorities.
 /// </summary>
 /// <remarks>A value lives while a row of any table holds it, and reaches its readers once a command with it has succeeded.</remarks>
-public sealed class PrivateValueTable : IMachinePart
+public sealed class PrivateValueTable : IMachinePart, Offline.IDrilledPart
 {
     private static readonly ReaderShare DefaultShare = new(Values: 1_000_000, Bytes: 4L << 30);
 
@@ -99,6 +99,9 @@ public sealed class PrivateValueTable : IMachinePart
         var (values, bytes) = _shareIn(version);
         return FormattableString.Invariant($"private values: {values} values and {bytes} bytes for each sender and reader");
     }
+
+    IReadOnlyList<string> Offline.IDrilledPart.Drill(Offline.DrilledState state, IReadOnlyList<string> folders) =>
+        new ValueDrill(state).Run(folders);
 
     private ValueRow? Find(PrivateValue value)
     {

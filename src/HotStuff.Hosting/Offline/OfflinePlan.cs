@@ -8,6 +8,7 @@ namespace HotStuff.Offline;
 [JsonDerivedType(typeof(AuditPlan), "audit")]
 [JsonDerivedType(typeof(DescriptionPlan), "description")]
 [JsonDerivedType(typeof(DrillPlan), "drill")]
+[JsonDerivedType(typeof(ValueDrillPlan), "drill-with-values")]
 [JsonDerivedType(typeof(ExportPlan), "export")]
 [JsonDerivedType(typeof(HistoryPlan), "history")]
 [JsonDerivedType(typeof(InspectionPlan), "inspection")]

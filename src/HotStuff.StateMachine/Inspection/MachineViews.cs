@@ -32,6 +32,9 @@ internal class MachineViews(IStateMachine machine)
     /// <summary>The names of the tables that the application declares. It reads no state.</summary>
     public virtual IEnumerable<string> DeclaredTables => [];
 
+    /// <summary>The fields that other packages provide, such as the table of private values.</summary>
+    public virtual IEnumerable<object> Parts => [];
+
     /// <summary>Whether this state machine has written the current state; null if it can never tell.</summary>
     public virtual StateOrigin? Origin => null;
 

@@ -17,6 +17,8 @@ internal sealed class TypedViews(TypedStateMachine machine, EntryStore store) : 
 
     public override IEnumerable<string> DeclaredTables => AllTables.Select(table => table.Name);
 
+    public override IEnumerable<object> Parts => machine.Declarations.Parts.Select(declared => declared.Part);
+
     // A table keeps its count once it has had a row. Only the keys of tables start with another byte than 0.
     public override StateOrigin? Origin => AllTables.Any(table => store.Entries.TryGet(table.CountKey, out _)) ? StateOrigin.Own
         : EntryViews.HasKeyFrom(store.Entries, [1]) ? StateOrigin.Foreign

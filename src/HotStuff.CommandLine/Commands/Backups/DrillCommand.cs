@@ -11,7 +11,8 @@ internal sealed class DrillCommand : FileCommand
 {
     private readonly Argument<string[]> _sources = new("SOURCE")
     {
-        Description = "Backups (- for a pipe), archives, and data directories of stopped nodes, in any order. They are not changed",
+        Description = "Backups (- for a pipe), archives, data directories of stopped nodes, and directories of private values, in any "
+            + "order. They are not changed",
         Arity = ArgumentArity.ZeroOrMore,
     };
 
@@ -41,6 +42,7 @@ internal sealed class DrillCommand : FileCommand
     [
         "hotstuff drill monday.backup --genesis genesis.json",
         "hotstuff drill monday.backup ./archive --genesis genesis.json --program Shop.dll --check-key replica-0.key",
+        "hotstuff drill monday.backup ./data-private --genesis genesis.json --program Shop.dll",
     ];
 
     protected override async Task<int> RunAsync(ParseResult arguments, CommandFiles files, CancellationToken cancellationToken)
@@ -50,8 +52,9 @@ internal sealed class DrillCommand : FileCommand
             throw ProblemException.Usage("--program cannot be combined with --machine");
         var options = _current.Read(arguments);
         using var copies = new OpenCopies(options, files, cancellationToken);
+        var hasValues = (arguments.GetValue(_sources) ?? []).ToLookup(source => ValueDrillPlan.IsValueDirectory(source, options.Genesis));
         var plan = await _copies.PlanAsync(
-            arguments, arguments.GetValue(_sources) ?? [], _last.Read(arguments), copies, _current.LocalCluster(arguments));
+            arguments, [.. hasValues[false]], _last.Read(arguments), copies, _current.LocalCluster(arguments));
         var machine = program is not null ? null : BuiltInMachines.Choose(arguments.GetValue(_machine), plan.Epochs.Latest)
             ?? throw ProblemException.Usage("name the chain's state machine with either --program FILE or --machine NAME");
         copies.Report([.. new RestoreReport(plan).Findings(), .. plan.Carried.Describe()]);
@@ -64,7 +67,10 @@ internal sealed class DrillCommand : FileCommand
 
         var history = arguments.GetValue(_ignoreChecksums) ? plan.History.WithoutChecksums() : plan.History;
         using var scratch = ScratchDirectory.Create();
-        var drill = new DrillPlan(scratch.PathOf("genesis.json"), scratch.PathOf("drill.backup")) { Progress = files.Progress };
+        var drill = new DrillPlan(scratch.PathOf("genesis.json"), scratch.PathOf("drill.backup"));
+        if (hasValues[true].Select(Path.GetFullPath).ToArray() is [_, ..] directories)
+            drill = new ValueDrillPlan(drill.GenesisFile, drill.BackupFile, directories);
+        drill = drill with { Progress = files.Progress, Now = options.TimeProvider.GetUtcNow() };
         options.Genesis.Save(drill.GenesisFile);
         using (var combined = new NewFile(drill.BackupFile))
         {

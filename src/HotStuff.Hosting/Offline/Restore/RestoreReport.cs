@@ -32,6 +32,10 @@ internal sealed class RestoreReport(RestorePlan plan)
         if (plan.WhyNotNewest is not null)
             yield return "The commands of the newer copy that cannot be restored are lost too.";
         yield return "Idempotency keys of lost commands are free again, and timers that fired since then fire again.";
+        // Only the service's program knows whether it has private values.
+        if (plan.History.Epochs.Latest.Limits is { Authorities: not null, TypedFormat: >= 5 } limits
+            && !MachineNames.IsBuiltIn(limits.StateMachine ?? ""))
+            yield return "If the service has private values, keep data-private: no copy has them. Those of lost commands are set aside.";
         if (last.Epoch < plan.Epochs.Latest.Epoch)
         {
             yield return $"warning: this gives up all epochs after epoch {last.Epoch.Number}, and the chain had reached "

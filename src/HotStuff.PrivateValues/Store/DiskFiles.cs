@@ -45,7 +45,7 @@ internal sealed class DiskFiles(string root) : IValueFiles
     public FileStamp? StampOf(string folder, string name) =>
         new FileInfo(PathOf(folder, name)) is { Exists: true } file ? new FileStamp(file.Length, file.LastWriteTimeUtc) : null;
 
-    public IDraft CreateDraft() => new Draft(this, Path.Combine(CreateFolder(Drafts), $"{Guid.NewGuid():N}"));
+    public IDraft CreateDraft() => new Draft(this, Path.Combine(CreateFolder(Drafts), Path.GetRandomFileName()));
 
     public long AppendIds(string folder, string name, byte[] ids)
     {
