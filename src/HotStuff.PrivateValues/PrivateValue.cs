@@ -43,7 +43,7 @@ public sealed record UsePrivateValues;
 /// <summary>The codes of a <see cref="RefusedException"/> about a private value, for <see cref="RefusedException.Is"/>.</summary>
 public enum PrivateValueProblem
 {
-    /// <summary>A reader is no member, the time of erasure has passed, no row stores the value, or its JSON is wrong (status 400).</summary>
+    /// <summary>A reader is no member, the time of erasure has passed, no row holds the value, or its JSON is bad (status 400).</summary>
     ValueInvalid,
 
     /// <summary>The member is no reader, is not the sender that a command needs, or may not erase a value that a row holds (403).</summary>

@@ -89,7 +89,8 @@ internal sealed class Eraser
             await RepeatAsync(shelf.Lacking(ids), cancellation);
         _replayed = history;
         _holding.CheckWithin(TimeSpan.Zero);
-        await shelf.WriteNoteAsync(HistoryNote, OwnKeys.BytesOf(history));
+        // A full disk must not fail the caller. Without the note, the next start only repeats this.
+        await shelf.WriteNoteAsync(HistoryNote, OwnKeys.BytesOf(history)).Ended();
     }
 
     /// <summary>The chain cannot tell a repeated erasure from a hostile one, so a value that a row holds stays at the others.</summary>

@@ -27,7 +27,7 @@ internal sealed class Succession(Holder holder)
             }
         }
 
-        if (holder.HasValues(overview.Self))
+        if (problem is not null || holder.HasValues(overview.Self))
             return $"this host still has values that the member's other host has not taken over{problem}";
         if (holder.Role == HostRole.Leaving)
             await holder.Chain.SendAsync(new WithdrawPrivateContact(holder.Hosts.OwnReplica), cancellation);
@@ -59,7 +59,7 @@ internal sealed class Succession(Holder holder)
             try
             {
                 foreach (var some in ids.Chunk(ValueRules.MaxIds))
-                    erased.AddRange(await AskAsync(holding, sibling, some, Presence.Erased, cancellation));
+                    erased.AddRange((await AskAsync(holding, sibling, some, cancellation))[Presence.Erased]);
             }
             catch (TransferException)
             {
@@ -75,10 +75,15 @@ internal sealed class Succession(Holder holder)
     private async Task HandOverAsync(Holding holding, Source successor, CancellationToken cancellation)
     {
         foreach (var ids in holding.Shelf.Entries.Select(entry => entry.Id).Chunk(ValueRules.MaxIds))
-            await holding.Shelf.RemoveAsync(await AskAsync(holding, successor, [.. ids.Distinct()], Presence.Present, cancellation));
+        {
+            var answers = await AskAsync(holding, successor, [.. ids.Distinct()], cancellation);
+            await holding.Shelf.RemoveAsync([.. answers[Presence.Present]]);
+            // Without its contact, this host can ask no more.
+            await holding.Eraser.DeleteAsync([.. answers[Presence.Erased]], isRecorded: true, cancellation);
+        }
     }
 
-    private async Task<List<Guid>> AskAsync(Holding holding, Source sibling, Guid[] ids, Presence wanted, CancellationToken cancellation)
+    private async Task<ILookup<Presence, Guid>> AskAsync(Holding holding, Source sibling, Guid[] ids, CancellationToken cancellation)
     {
         using var deadline = new Deadline(Timeout, holder.Time, cancellation);
         var (request, answers) = (new FetchRequest(holding.Self, holding.Sender, [.. ids], OnlyPresence: true), new byte[ids.Length]);
@@ -92,6 +97,6 @@ internal sealed class Succession(Holder holder)
             throw new TransferException("does not respond");
         }
 
-        return [.. ids.Where((_, index) => answers[index] == (byte)wanted)];
+        return ids.Zip(answers).ToLookup(one => (Presence)one.Second, one => one.First);
     }
 }

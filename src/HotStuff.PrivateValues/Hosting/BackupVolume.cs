@@ -14,7 +14,7 @@ internal sealed class BackupVolume(ValueDirectories directories, string volume)
         if (directories.IsBackupAway)
         {
             throw new DirectoryNotFoundException(
-                $"the backup {Path.Combine(volume, directories.Chain)} is missing: mount its volume, or create that directory on a new one");
+                $"the backup {Path.Combine(volume, directories.Chain)} is missing: mount its volume, or create the directory on a new one");
         }
 
         lock (_lock)

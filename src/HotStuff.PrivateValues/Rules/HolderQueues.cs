@@ -44,7 +44,7 @@ internal sealed class HolderQueues(CommandStore entries)
             .SkipWhile(id => after is { } last && Ids.PackOf(id) == start && Ids.IndexOf(id) <= Ids.IndexOf(last));
     }
 
-    /// <summary>Passes the first values that are due to an action, which must give each of them a later time. Returns their number.</summary>
+    /// <summary>Passes the first values that are due to an action, which must give each a later time. Returns their number.</summary>
     public int TakeDue(string holder, string sender, long now, Action<Guid> take)
     {
         var due = DueFrom(holder, sender, until: now + 1).SelectMany(IdsIn).Take(ValueRules.MaxIds).ToList();

@@ -115,7 +115,8 @@ internal sealed class ValueFaults(NodeWorld world, ValueWorkload workload, Value
             {
                 if (!isRevoked)
                     await Workload.TryAsync(() => holder.Chain.SendAsync(publication, default));
-                if (workload.Secrets.Skip(known).LastOrDefault(one => one.Value is not null && one.Readers.Contains(beta.Id)) is not { } last)
+                var last = workload.Secrets.Skip(known).LastOrDefault(one => one.Value is not null && one.Readers.Contains(beta.Id));
+                if (last is null)
                     continue;
                 world.Count("requests of intruders");
                 if (await GetsAsync(holder, beta.Id, last))

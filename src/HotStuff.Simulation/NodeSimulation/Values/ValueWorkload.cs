@@ -196,7 +196,8 @@ internal sealed class ValueWorkload : Workload
         secret.MayBeErasedAt.UnionWith(members.Length > 1 && secret.FollowsRows && Books.IsFiled(secret) ? [] : members);
         var isKnown = !(await running.Values.GetStatusAsync(secret.Value!)).IsErased;
         await running.Values.EraseAsync(secret.Value!);
-        secret.ErasedAt.UnionWith(isKnown ? members : []);
+        // If a restore has lost the command with the value, the readers' copies are set aside, and beyond the sender's reach.
+        secret.ErasedAt.UnionWith(!isKnown ? [] : secret.FollowsRows && !Books.IsFiled(secret) ? [host.Member.Id] : members);
     }
 
     private async Task OpenAsync(SimulatedHost host, RunningHost running, Secret secret)
