@@ -28,13 +28,15 @@ var api = app.MapGroup("/invoices");
 api.MapPut("/{id:guid}", async (
     Guid id, string payer, long cents, string reference, DateTimeOffset? eraseAt, Stream body, PrivateValueClient values, TypedClient book) =>
 {
-    // With the invoice's id as the request id, a retry gets the same document.
+    // With the invoice's id as the request id, a retry gets the same document and response, even once the payer has declined.
     var document = await values.ShareAsync(body, [payer], eraseAt, request: $"{id}");
-    return await book.SendAsync(new SendInvoice(id, cents, reference, document));
+    return await book.SendAsync(new SendInvoice(id, cents, reference, document), request: $"{id}/{cents}/{reference}");
 });
 api.MapGet("", (string? cursor, TypedClient book) => book.ReadAsync(new ListUnpaid(cursor)));
 api.MapGet("/{sender}/{id:guid}", (string sender, Guid id, TypedClient book) => book.ReadAsync(new GetInvoice(sender, id)));
 api.MapPost("/{sender}/{id:guid}/payment", (string sender, Guid id, TypedClient book) => book.SendAsync(new PayInvoice(sender, id)));
+api.MapPost("/{sender}/{id:guid}/sale", (string sender, Guid id, string buyer, RequestId key, TypedClient book) =>
+    book.SendAsync(new SellInvoice(sender, id, buyer), key));
 api.MapDelete("/{sender}/{id:guid}", (string sender, Guid id, TypedClient book) => book.SendAsync(new DeclineInvoice(sender, id)));
 api.MapGet("/{sender}/{id:guid}/document", async (string sender, Guid id, PrivateValueClient values, TypedClient book) =>
     Results.File(await values.OpenAsync((await book.ReadAsync(new GetInvoice(sender, id))).Invoice.Document)));

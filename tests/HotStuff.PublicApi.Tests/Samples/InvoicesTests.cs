@@ -40,9 +40,24 @@ public sealed class InvoicesTests : IDisposable
         Assert.Equal(HttpStatusCode.Forbidden, (await alpha.PostAsync($"/invoices/alpha/{Id}/payment", null)).StatusCode);
         Assert.Equal(HttpStatusCode.OK, (await beta.PostAsync($"/invoices/alpha/{Id}/payment", null)).StatusCode);
         Assert.Equal(HttpStatusCode.Conflict, (await beta.DeleteAsync($"/invoices/alpha/{Id}")).StatusCode);
-        Assert.Equal(HttpStatusCode.OK, (await alpha.DeleteAsync($"/invoices/alpha/{Id}/document")).StatusCode);
-        Assert.Equal(HttpStatusCode.Gone, (await beta.GetAsync($"/invoices/alpha/{Id}/document")).StatusCode);
+        Assert.Equal(HttpStatusCode.Forbidden, (await alpha.DeleteAsync($"/invoices/alpha/{Id}/document")).StatusCode);
+        Assert.Equal("3 kg of tea", await beta.GetStringAsync($"/invoices/alpha/{Id}/document"));
         Assert.Equal(["api.token"], Directory.GetFileSystemEntries(_folder.Path).Select(Path.GetFileName));
+    }
+
+    [Fact]
+    public async Task The_document_of_a_sold_invoice_follows_it_to_the_buyer()
+    {
+        var (alpha, beta, gamma) = (Start("alpha"), Start("beta"), Start("gamma"));
+        await SendAsync(alpha, "3 kg of tea");
+
+        Assert.Equal(HttpStatusCode.Forbidden, (await beta.PostAsync($"/invoices/alpha/{Id}/sale?buyer=gamma", null)).StatusCode);
+        Assert.Equal(HttpStatusCode.OK, (await alpha.PostAsync($"/invoices/alpha/{Id}/sale?buyer=gamma", null)).StatusCode);
+
+        Assert.Equal("3 kg of tea", await gamma.GetStringAsync($"/invoices/alpha/{Id}/document"));
+        Assert.Equal("3 kg of tea", await beta.GetStringAsync($"/invoices/alpha/{Id}/document"));
+        Assert.Equal(HttpStatusCode.Gone, (await alpha.GetAsync($"/invoices/alpha/{Id}/document")).StatusCode);
+        Assert.Equal(HttpStatusCode.OK, await SendAsync(alpha, "3 kg of tea"));
     }
 
     [Fact]
