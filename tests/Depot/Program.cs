@@ -50,14 +50,15 @@ app.MapDelete("/lots/{lot}/{number}", async (string lot, int number, PrivateValu
 // The benchmark's routes return seconds.
 app.MapPost("/plain", (int count, TypedClient chain) =>
     TimeAsync(() => EachAsync(count, InFlight, number => chain.SendAsync(new Add($"sum-{number % 1000}", 1)))));
-app.MapPost("/small", (int count, string reader, PrivateValueClient values) => TimeAsync(async () =>
+app.MapPost("/small", (int count, string reader, PrivateValueClient values, TypedClient chain) => TimeAsync(async () =>
 {
-    var (content, last) = (Content("value", 0, 1000), new ConcurrentQueue<PrivateValue>());
-    await EachAsync(count, InFlight, async number =>
+    var (lot, content, last) = ($"{Guid.NewGuid()}", Content("value", 0, 1000), new ConcurrentQueue<PrivateValue>());
+    await EachAsync(count / PerPart, InFlight / PerPart, async part =>
     {
-        var value = await values.ShareAsync(new MemoryStream(content), [reader]);
-        if (number >= count - InFlight ? number % 20 == 0 : number % 1000 == 0)
-            last.Enqueue(value);
+        var shared = await Task.WhenAll(Enumerable.Range(0, PerPart).Select(_ => values.ShareAsync(new MemoryStream(content), [reader])));
+        await chain.SendAsync(new Store(lot, part, [.. shared]));
+        if (part % 4 == 0 || (part * PerPart) >= count - InFlight)
+            last.Enqueue(shared[^1]);
     });
     await EachAsync(last.Count, 16, _ => last.TryDequeue(out var value) ? WhenDeliveredAsync(value, values) : Task.CompletedTask);
 }));

@@ -35,6 +35,36 @@ public sealed class DirectoryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Values_that_the_chain_does_not_know_follow_too()
+    {
+        var backup = _world.Backup();
+        await RunAsync("alpha", "data", "data-private", backup: null, host => host.ShareAsync(_kept, "alpha"));
+        _world.Restore(backup);
+
+        await RunAsync("alpha", "data", "elsewhere", backup: null);
+
+        Assert.Equal(["elsewhere"], _world.PlacesOf(_kept));
+    }
+
+    [Fact]
+    public async Task No_value_goes_beneath_the_mount_point_of_a_backup_whose_volume_is_away()
+    {
+        await RunAsync("alpha", "data", "data-private", "backup", host => host.ShareAsync(_erased, "alpha"));
+        Directory.Move(_world.PathOf("backup"), _world.PathOf("unmounted"));
+
+        await RunAsync("alpha", "data", "data-private", "backup", async host =>
+        {
+            await host.ShareAsync(_kept, "alpha");
+            Assert.Contains("mount its volume", await CleanAsync(host), StringComparison.Ordinal);
+            Assert.Empty(Directory.GetFileSystemEntries(_world.PathOf("backup")));
+            Create($"backup/{Chain}");
+            Assert.Null(await CleanAsync(host));
+        });
+
+        Assert.Contains("backup", _world.PlacesOf(_kept));
+    }
+
+    [Fact]
     public async Task The_record_of_erasures_follows_too()
     {
         byte[] backup = [];
@@ -91,9 +121,6 @@ public sealed class DirectoryTests : IAsyncLifetime
         await RunAsync("alpha", "copy", "copy-private", "backup", async host => Assert.Null(await CleanAsync(host)));
         Assert.Empty(_world.PlacesOf(_erased));
         Assert.Contains("backup", _world.PlacesOf(_kept));
-
-        static async Task<string?> CleanAsync(ValueMember host) =>
-            await new ShelfCheck(host.Holder, await host.Holder.HoldingOfAsync(host.Id, default)).CleanAsync(default);
     }
 
     [Theory]
@@ -147,6 +174,9 @@ public sealed class DirectoryTests : IAsyncLifetime
         Assert.Contains("has values of another chain or member", await RunAsync("beta", "data", "data-private", backup: null), StringComparison.Ordinal);
         Assert.Equal(["data-private"], _world.PlacesOf(_kept));
     }
+
+    private static async Task<string?> CleanAsync(ValueMember host) =>
+        await new ShelfCheck(host.Holder, await host.Holder.HoldingOfAsync(host.Id, default)).CleanAsync(default);
 
     /// <summary>Returns the problem of the host's directories.</summary>
     private async Task<string?> RunAsync(string member, string data, string root, string? backup, Func<ValueMember, Task>? work = null, int replica = 0)

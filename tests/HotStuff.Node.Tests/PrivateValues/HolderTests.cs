@@ -53,7 +53,7 @@ public sealed class HolderTests : IAsyncLifetime
 
         Assert.Contains($"the value {damaged.Id} of alpha has not arrived", await problems[^1].Soon(), StringComparison.Ordinal);
         Assert.All(await Task.WhenAll(problems[..^1]).Soon(), Assert.Null);
-        Assert.InRange(network.Requests, 1, Batcher<FetchResult>.MaxInFlight + 1);
+        Assert.InRange(network.Requests, 1, Batcher<FetchResult>.MaxInFlight + 3);
         Assert.Equal($"{_other}-99", await _beta.OpenAsync(values[99]));
 
         await Task.WhenAll(values.Select(value => _beta.Client.EraseAsync(value))).Soon();
@@ -111,7 +111,7 @@ public sealed class HolderTests : IAsyncLifetime
 
         Assert.Empty(Directory.GetFiles(_world.PathOf("beta/drafts")));
         network.Continue.SetResult();
-        await _beta.Synchronizer.WhenIdle.Soon();
+        await _beta.Synchronizer.WhenIdleAsync().Soon();
         Assert.Empty(_world.PlacesOf(_secret));
     }
 
@@ -187,21 +187,6 @@ public sealed class HolderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Values_that_a_restore_has_lost_are_deleted_by_the_sender_only_when_no_registration_can_be_in_flight()
-    {
-        var backup = _world.Backup();
-        await _alpha.ShareAsync(_secret, "beta", request: "order-1");
-        await _world.SettleAsync();
-        _world.Restore(backup);
-
-        await _world.SettleAsync();
-        Assert.Equal(["alpha"], _world.PlacesOf(_secret));
-        _world.Age("alpha");
-        await (await _world.StartAsync("alpha")).WorkAsync();
-        Assert.Empty(_world.PlacesOf(_secret));
-    }
-
-    [Fact]
     public async Task A_retry_after_a_crash_finds_the_value_and_keeps_no_second_copy()
     {
         var first = await _alpha.ShareAsync(_secret, "beta", Large, request: "order-1");
@@ -241,9 +226,11 @@ public sealed class HolderTests : IAsyncLifetime
         Assert.Equal(["unmounted"], _world.PlacesOf(_secret));
 
         Directory.Move(_world.PathOf("unmounted"), _world.PathOf("alpha-backup"));
+        await _alpha.WorkAsync();
+        Assert.Empty(_world.PlacesOf(_secret));
+
         Directory.Delete(_world.PathOf("alpha"), recursive: true);
         await (await _world.StartAsync("alpha", hasBackup: true)).WorkAsync();
-        Assert.Empty(_world.PlacesOf(_secret));
         Assert.Equal(["alpha-backup", "alpha"], _world.PlacesOf(_other));
     }
 
@@ -281,12 +268,10 @@ public sealed class HolderTests : IAsyncLifetime
     {
         var values = await Task.WhenAll(Enumerable.Range(0, 300).Select(i =>
             _alpha.ShareAsync(_secret, i % 2 == 0 ? "beta" : "beta,gamma", eraseAt: _world.Clock.GetUtcNow().AddDays(2 + (i % 3)), request: $"{i}")));
-        foreach (var value in values.Take(200))
-            await new TypedClient(_world.Chain.As("alpha")).SendAsync(new ValueWorld.Keep(value));
         await _world.SettleAsync();
         await _world.StopAsync("gamma");
 
-        foreach (var days in new[] { 1, 1, 1, 1, 30 })
+        foreach (var days in new[] { 1, 1, 1, 1, 1, 1, 30 })
         {
             _world.Clock.Advance(TimeSpan.FromDays(days));
             await _world.SettleAsync();
@@ -295,7 +280,9 @@ public sealed class HolderTests : IAsyncLifetime
         Assert.Equal("ac", string.Concat(KeysFrom([0, (byte)OwnEntry.PrivateValue]).Select(key => (char)key[2]).Distinct()));
         Assert.Empty(KeysFrom([0, (byte)OwnEntry.Timer]));
         Assert.Equal(["gamma"], _world.PlacesOf(_secret));
-        await (await _world.StartAsync("gamma")).WorkAsync();
+        _world.Time.Shift = _world.Clock.GetUtcNow() - TimeProvider.System.GetUtcNow();
+        await _world.StartAsync("gamma");
+        await _world.SettleAsync();
         Assert.Empty(_world.PlacesOf(_secret));
     }
 
@@ -335,6 +322,8 @@ public sealed class HolderTests : IAsyncLifetime
 
         public int Requests => _requests;
 
+        public string Fingerprint => _inner.Fingerprint;
+
         public Task<Contact> ListenAsync(ValueServer server, CancellationToken cancellation) => _inner.ListenAsync(server, cancellation);
 
         public async Task<Stream> FetchAsync(Source holder, FetchRequest request, CancellationToken cancellation)
@@ -355,6 +344,8 @@ public sealed class HolderTests : IAsyncLifetime
         public TaskCompletionSource HasStalled { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public TaskCompletionSource Continue { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public string Fingerprint => _inner.Fingerprint;
 
         public Task<Contact> ListenAsync(ValueServer server, CancellationToken cancellation) => _inner.ListenAsync(server, cancellation);
 

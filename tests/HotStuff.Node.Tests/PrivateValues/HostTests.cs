@@ -51,7 +51,10 @@ public sealed class HostTests
         var hosts = new TestPrivateValues();
         var (alpha, beta) = (await hosts.StartAsync(cluster.As("alpha")), await hosts.StartAsync(cluster.As("beta")));
 
-        Assert.Equal(1250, await beta.OpenJsonAsync<int>(await alpha.ShareJsonAsync(1250, ["beta"])));
+        var value = await alpha.ShareJsonAsync(1250, ["beta"]);
+        await new TypedClient(cluster.As("alpha")).SendAsync(new ValueWorld.Store(value));
+
+        Assert.Equal(1250, await beta.OpenJsonAsync<int>(value));
     }
 
     private sealed class Idle : BackgroundService

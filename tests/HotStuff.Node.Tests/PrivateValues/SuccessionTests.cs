@@ -83,7 +83,6 @@ public sealed class SuccessionTests : IAsyncLifetime
         var value = await second.ShareAsync(_secret, "alpha");
         Assert.Equal(_secret, await _old.OpenAsync(value));
         await _world.SettleAsync();
-        _world.Age("alpha@4");
         await _old.Client.EraseAsync(value);
         await _world.SettleAsync(secondsPerRound: 10);
         Assert.Empty(_world.PlacesOf(_secret));

@@ -11,7 +11,8 @@ internal sealed class ValueWorld : IAsyncDisposable
     private readonly TemporaryDirectory _directory = new();
     private readonly List<ValueMember> _members = [];
 
-    public ValueWorld() => Chain = new InMemoryClient(Machine, clock: Clock);
+    public ValueWorld(int? format = null) =>
+        Chain = new InMemoryClient(Machine, clock: Clock) { TypedFormat = format ?? ProtocolLimits.LatestTypedFormat };
 
     public TestClock Clock { get; } = new();
 
@@ -81,10 +82,6 @@ internal sealed class ValueWorld : IAsyncDisposable
         History++;
     }
 
-    /// <summary>Makes a folder's files older than any registration in flight.</summary>
-    public void Age(string folder) => Array.ForEach(
-        Directory.GetFiles(PathOf(folder), "*", SearchOption.AllDirectories), file => File.SetLastWriteTimeUtc(file, DateTime.UtcNow.AddHours(-1)));
-
     public async ValueTask DisposeAsync()
     {
         foreach (var member in _members)
@@ -92,13 +89,31 @@ internal sealed class ValueWorld : IAsyncDisposable
         _directory.Dispose();
     }
 
+    /// <summary>Releases a value that has a time of erasure. No row holds it, so its sender may erase it.</summary>
     public sealed record Keep(PrivateValue Value) : ICommand;
+
+    public sealed record Store(PrivateValue Value) : ICommand;
+
+    public sealed record Discard(Guid Id) : ICommand;
+
+    public sealed record Pass(Guid Id, string From, string To) : ICommand;
 
     public sealed class Rules : TypedStateMachine
     {
-        public PrivateValueTable Values { get; } = new();
+        private readonly Table<Guid, PrivateValue> _rows = new("rows");
+        private readonly PrivateValueTable _values = new();
 
         public static void Apply(Keep keep) => _ = keep;
+
+        public void Apply(Store store) => _rows[store.Value.Id] = store.Value;
+
+        public void Apply(Discard discard) => _rows.Remove(discard.Id);
+
+        public void Apply(Pass pass)
+        {
+            _values.Revoke(_rows[pass.Id], pass.From);
+            _values.Grant(_rows[pass.Id], pass.To);
+        }
     }
 
     private sealed class Restorable(InMemoryClient inner, ValueWorld world) : IHotStuffClient
@@ -143,6 +158,8 @@ internal sealed class ShiftedTime : TimeProvider
 {
     public TimeSpan Shift { get; set; }
 
+    public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Shift;
+
     public override long GetTimestamp() => base.GetTimestamp() + (long)(Shift.TotalSeconds * TimestampFrequency);
 }
 
@@ -160,20 +177,37 @@ internal sealed class ValueMember(string name, Holder holder)
 
     public Contact Contact { get; set; } = null!;
 
-    public string Problems => string.Join('\n', Synchronizer.Jobs.Select(job => job.Trouble?.Problem).OfType<string>());
+    public string Problems => string.Join('\n', Synchronizer.Jobs.Select(job => job.Trouble?.Problem).Where(problem => problem is { Length: > 0 })
+        .Concat(holder.Holdings.SelectMany(holding => holding.Missing.All).Select(missing => missing.Trouble.Problem)));
 
     public async Task WorkAsync()
     {
         await Synchronizer.PollAsync(isPatient: false, CancellationToken.None);
-        await Synchronizer.WhenIdle.Soon();
+        await Synchronizer.WhenIdleAsync().Soon();
     }
 
-    public Task<PrivateValue> ShareAsync(string text, string readers, int length = 100, DateTimeOffset? eraseAt = null, string? request = null) =>
-        Client.ShareAsync(new MemoryStream(Encoding.ASCII.GetBytes(text.PadRight(length))), readers.Split(','), eraseAt, request);
+    /// <summary>Shares a value that no row holds.</summary>
+    public async Task<PrivateValue> ShareAsync(string text, string readers, int length = 100, DateTimeOffset? eraseAt = null, string? request = null)
+    {
+        var value = await Client.ShareAsync(StreamOf(text, length), readers.Split(','), eraseAt ?? DateTimeOffset.UnixEpoch.AddYears(500), request);
+        await SendAsync(new ValueWorld.Keep(value));
+        return value;
+    }
+
+    public async Task<PrivateValue> StoreAsync(string text, string readers, int length = 100, DateTimeOffset? eraseAt = null)
+    {
+        var value = await Client.ShareAsync(StreamOf(text, length), readers.Split(','), eraseAt);
+        await SendAsync(new ValueWorld.Store(value));
+        return value;
+    }
+
+    public Task SendAsync(ICommand command) => holder.Chain.SendAsync(command, CancellationToken.None);
 
     public async Task<string> OpenAsync(PrivateValue value)
     {
         using var reader = new StreamReader(await Client.OpenAsync(value));
         return (await reader.ReadToEndAsync()).TrimEnd();
     }
+
+    private static MemoryStream StreamOf(string text, int length) => new(Encoding.ASCII.GetBytes(text.PadRight(length)));
 }

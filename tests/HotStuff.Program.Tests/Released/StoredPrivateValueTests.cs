@@ -49,7 +49,7 @@ public sealed class StoredPrivateValueTests : IAsyncLifetime
         var shelf = files.Folders().Select(folder => new Shelf(files, folder, HostRuntime.Default)).Single(one => one.Names.Any());
 
         Assert.Equal(File.ReadAllLines($"{_chain}/erased.expected").Select(Guid.Parse).Order(), shelf.ErasedIds().Distinct().Order());
-        Assert.NotEqual(0, shelf.ReadHistory());
+        Assert.NotEqual(0, Eraser.ReadHistory(shelf));
     }
 
     [Fact]

@@ -66,7 +66,8 @@ public sealed class ConsortiumTests : IDisposable
         Assert.Superset(new HashSet<string> { "beta/archive", "beta/data", "delta/monday.backup" }, PlacesOf(file.Name).ToHashSet());
 
         Gamma.Kill();
-        await Alpha.CallAsync(HttpMethod.Delete, $"lots/{file.Name}/0");
+        await Alpha.CallAsync(HttpMethod.Delete, $"lots/{file.Name}/0", HttpStatusCode.Forbidden);
+        await Alpha.CallAsync(HttpMethod.Delete, $"lots/{file.Name}");
         await Beta.CallAsync(HttpMethod.Delete, $"lots/{small.Name}");
         Alpha.Kill();
         await Task.WhenAll(Alpha.StartAsync(), Gamma.StartAsync());
@@ -192,7 +193,7 @@ public sealed class ConsortiumTests : IDisposable
         Assert.Equal(HttpStatusCode.ServiceUnavailable, (await Gamma.TryCallAsync(HttpMethod.Get, $"lots/{altered.Name}/0")).Status);
         Assert.False(Gamma.Holds(altered.Marker));
 
-        await Alpha.CallAsync(HttpMethod.Delete, $"lots/{altered.Name}/0");
+        await Alpha.CallAsync(HttpMethod.Delete, $"lots/{altered.Name}");
         await CheckErasedAsync(altered);
         await Eventually.Holds(async () => await Gamma.CallAsync(HttpMethod.Get, "health") == "Healthy");
     }
@@ -213,7 +214,6 @@ public sealed class ConsortiumTests : IDisposable
         Alpha.Kill();
         Directory.Delete(Alpha.PathOf("data-private"), recursive: true);
         Directory.Move(Alpha.PathOf("old-copy"), Alpha.PathOf("data-private"));
-        Age(Alpha);
         await Alpha.StartAsync();
         await Eventually.Holds(() => PlacesOf(erased.Marker).Length == 0);
     }
@@ -230,7 +230,6 @@ public sealed class ConsortiumTests : IDisposable
         Assert.True(Gamma.Holds(erased.Marker) && Beta.Holds(lost.Marker));
 
         // The sender has only its backup left, also of what it has erased.
-        Age(Alpha);
         Directory.Delete(Alpha.PathOf("data-private"), recursive: true);
         var backup = Delta.PathOf("monday.backup");
         Array.ForEach(_members, member => Directory.Move(member.PathOf("data"), member.PathOf("lost-data")));
@@ -242,8 +241,11 @@ public sealed class ConsortiumTests : IDisposable
         await AllAsync(member => member.OnChainAsync("restore", "--salvage", file, "--data", "data"));
         await AllAsync(member => member.StartAsync());
 
-        await CheckErasedAsync(erased);
-        await Eventually.Holds(() => PlacesOf(lost.Marker).Length == 0);
+        // A row holds these values again, so only those who had erased them give them up.
+        await WhenAsync(erased, counts => counts == new Counts(20, Erased: 0, Undelivered: 0, Held: 20));
+        Assert.Equal(["gamma/backup-private", "gamma/data-private"], PlacesOf(erased.Marker));
+        await Eventually.Holds(() => Beta.Log.Contains("the chain does not know 20 of this host's values", StringComparison.Ordinal));
+        Assert.True(Beta.Holds(lost.Marker));
         Assert.Contains(kept.Marker, await OpenAsync(Alpha, kept), StringComparison.Ordinal);
         await DeliverAsync(Gamma, "alpha");
 
@@ -273,16 +275,6 @@ public sealed class ConsortiumTests : IDisposable
         await Beta.CallAsync(HttpMethod.Delete, $"lots/{fromDelta.Name}");
         await WhenAsync(fromDelta, counts => counts.Held == counts.Values);
         Assert.Equal(["delta/backup-private", "delta/data-private"], PlacesOf(fromDelta.Marker));
-    }
-
-    /// <summary>A sender keeps a file that the chain does not know for a minute, because its command may be in flight.</summary>
-    private static void Age(DepotMember member)
-    {
-        foreach (var folder in new[] { "data-private", "backup-private" })
-        {
-            foreach (var file in Directory.GetFiles(member.PathOf(folder), "*", SearchOption.AllDirectories))
-                File.SetLastWriteTimeUtc(file, DateTime.UtcNow.AddHours(-1));
-        }
     }
 
     private static async Task<(Lot Lot, HttpStatusCode Status)> TryShareAsync(

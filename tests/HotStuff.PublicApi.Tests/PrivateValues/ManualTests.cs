@@ -38,6 +38,22 @@ public sealed class ManualTests
     }
 
     [Fact]
+    public async Task The_rules_pass_a_price_on()
+    {
+        var (chain, hosts, order) = (new InMemoryClient(new Offers()), new TestPrivateValues(), Guid.NewGuid());
+        var (seller, buyer) = (await hosts.StartAsync(chain.As("seller")), await hosts.StartAsync(chain.As("buyer")));
+        var bank = await hosts.StartAsync(chain.As("bank"));
+        var price = await seller.ShareJsonAsync(new Price(1250, "EUR"), ["buyer"]);
+        await new TypedClient(chain.As("seller")).SendAsync(new Offer(order, "buyer", price));
+
+        await new TypedClient(chain.As("buyer")).SendAsync(new Assign(order, From: "buyer", To: "bank"));
+        await hosts.DeliverAsync();
+
+        Assert.Equal(1250, (await bank.OpenJsonAsync<Price>(price)).Cents);
+        Assert.True((await Assert.ThrowsAsync<RefusedException>(() => buyer.OpenAsync(price))).Is(PrivateValueProblem.ValueErased));
+    }
+
+    [Fact]
     public async Task The_routes_share_a_price_with_its_buyer_and_can_be_retried()
     {
         var chain = new InMemoryClient(new Offers());
@@ -79,6 +95,7 @@ public sealed class ManualTests
 
     public sealed record Price(long Cents, string Currency);
     public sealed record Offer(Guid Order, string Buyer, PrivateValue Price) : ICommand;
+    public sealed record Assign(Guid Order, string From, string To) : ICommand;
     public sealed record GetPrice(Guid Order) : IQuery<PrivateValue>;
     public enum OfferProblem { WrongReaders, IdInUse, NotFound }
 
@@ -92,6 +109,13 @@ public sealed class ManualTests
             Refuse(offer.Price.Readers is not [var reader] || reader != FindChainOwner(offer.Buyer)?.Id, OfferProblem.WrongReaders);
             Refuse(_prices.ContainsKey(offer.Order), OfferProblem.IdInUse);
             _prices[offer.Order] = offer.Price;
+        }
+
+        public void Apply(Assign assign)
+        {
+            var price = _prices[assign.Order];
+            _values.Grant(price, assign.To);
+            _values.Revoke(price, assign.From);
         }
 
         public PrivateValue Query(GetPrice get)

@@ -17,6 +17,7 @@ public sealed class PrivateValueTests : IAsyncLifetime
 
     private readonly TestClock _clock = new();
     private TestPrivateValues _values = null!;
+    private TypedStateMachine _machine = null!;
     private InMemoryClient _chain = null!;
     private PrivateValueClient _alpha = null!;
     private PrivateValueClient _beta = null!;
@@ -50,6 +51,7 @@ public sealed class PrivateValueTests : IAsyncLifetime
     {
         var bytes = RandomNumberGenerator.GetBytes(length);
         var file = await _alpha.ShareAsync(new MemoryStream(bytes), PrivateValueClient.AllMembers);
+        await As("alpha").SendAsync(new Offer("file", file));
         await _values.DeliverAsync();
 
         Assert.Equal(3, (await _alpha.GetStatusAsync(file)).Holders.Length);
@@ -86,11 +88,9 @@ public sealed class PrivateValueTests : IAsyncLifetime
         await RefusedAsync(PrivateValueProblem.ValueForbidden, As("beta").SendAsync(
             new OfferMany(ImmutableSortedDictionary<string, PrivateValue[]>.Empty.Add("tea", [own, price]))));
         foreach (var value in forged)
-        {
             await RefusedAsync(PrivateValueProblem.ValueErased, As("beta").SendAsync(new Offer("tea", value)));
-            await RefusedAsync(PrivateValueProblem.ValueErased, _beta.OpenAsync(value));
-        }
 
+        await RefusedAsync(PrivateValueProblem.ValueErased, _beta.OpenAsync(own with { Commitment = price.Commitment }));
         await RefusedAsync(PrivateValueProblem.ValueErased, _beta.OpenAsync(own with { Sender = "../alpha" }));
     }
 
@@ -119,8 +119,9 @@ public sealed class PrivateValueTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_value_in_a_json_document_is_kept_and_only_its_sender_can_put_it_there(bool hasWebNames)
+    public async Task In_format_5_a_value_in_a_json_document_is_kept_and_only_its_sender_can_put_it_there(bool hasWebNames)
     {
+        await StartAsync(new Offers(), new ProtocolLimits { TypedFormat = 5 });
         var price = await ShareAsync("a");
         Publish Of(PrivateValue value) =>
             new(JsonSerializer.SerializeToElement(new { lines = new[] { new { value } } }, hasWebNames ? JsonSerializerOptions.Web : null));
@@ -134,8 +135,9 @@ public sealed class PrivateValueTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_value_in_any_text_is_kept_but_only_by_its_sender()
+    public async Task In_format_5_a_value_in_any_text_is_kept_but_only_by_its_sender()
     {
+        await StartAsync(new Offers(), new ProtocolLimits { TypedFormat = 5 });
         static byte[] Json(PrivateValue value, int indent) => Encoding.UTF8.GetBytes(new string(' ', indent) + JsonSerializer.Serialize(value));
         Func<PrivateValue, Note>[] forms =
         [
@@ -165,21 +167,45 @@ public sealed class PrivateValueTests : IAsyncLifetime
         Assert.True(Traders.Rounds > 0, $"{report}");
     }
 
-    [Fact]
-    public async Task A_retry_does_not_share_an_erased_value_again()
+    [Theory]
+    [InlineData(5)]
+    [InlineData(6)]
+    public async Task A_retry_gets_the_stored_response_although_its_value_is_erased_and_shares_nothing_again(int format)
     {
-        await _alpha.EraseAsync(await ShareAsync("a", null, "order-1"));
+        await StartAsync(new Offers(), new ProtocolLimits { TypedFormat = format });
+        var first = await OfferAsync();
+        await As("beta").SendAsync(new Withdraw("tea"));
         await _values.DeliverAsync();
 
-        await RefusedAsync(PrivateValueProblem.ValueErased, ShareAsync("a", null, "order-1"));
-        _clock.Advance(TimeSpan.FromDays(1));
-        await ShareAsync("a", null, "order-1");
+        Assert.Equal(first, await OfferAsync());
+        Assert.True(await _alpha.GetStatusAsync(first) is { IsErased: true, Holders: [] });
+        await RefusedAsync(PrivateValueProblem.ValueErased, As("alpha").SendAsync(new Offer("coffee", first)));
+
+        async Task<PrivateValue> OfferAsync()
+        {
+            var price = await ShareAsync("a", null, "order-1");
+            await As("alpha").SendAsync(new Offer("tea", price), request: "order-1");
+            return price;
+        }
     }
 
     [Fact]
-    public async Task The_sender_and_the_rules_erase_for_all_and_a_reader_only_for_itself()
+    public async Task A_retry_gets_its_value_although_a_reader_is_no_member_any_more()
     {
-        var (first, second) = (await _alpha.ShareJsonAsync(Tea, ["beta", "gamma"]), await _alpha.ShareJsonAsync(Tea, ["beta"]));
+        var first = await ShareAsync("a", null, "order-1");
+        _chain = new InMemoryClient(_machine, clock: _clock);
+        _alpha = await _values.StartAsync(_chain.As("alpha"));
+
+        Assert.Equal(first, await ShareAsync("a", null, "order-1"));
+        await RefusedAsync(PrivateValueProblem.ValueInvalid, ShareAsync("a", null, "order-2"));
+    }
+
+    [Fact]
+    public async Task The_rules_and_the_sender_of_a_value_in_no_row_erase_for_all_and_a_reader_only_for_itself()
+    {
+        var first = await _alpha.ShareJsonAsync(Tea, ["beta", "gamma"], _clock.GetUtcNow().AddDays(1));
+        var second = await _alpha.ShareJsonAsync(Tea, ["beta"]);
+        await As("alpha").SendAsync(new OfferMany(ImmutableSortedDictionary<string, PrivateValue[]>.Empty.Add("tea", [first])));
         await As("alpha").SendAsync(new Offer("second", second));
         await _values.DeliverAsync();
 
@@ -207,8 +233,9 @@ public sealed class PrivateValueTests : IAsyncLifetime
         var first = await ShareAsync(text, _clock.GetUtcNow().AddDays(1), "order-1");
 
         Assert.Equal(first, await ShareAsync(text, _clock.GetUtcNow().AddDays(2), "order-1"));
-        Assert.Equal(RefusalKind.RequestReused, (await Assert.ThrowsAsync<RefusedException>(() => ShareAsync($"{text}b", null, "order-1"))).Kind);
-        var toOthers = _alpha.ShareAsync(new MemoryStream(Encoding.UTF8.GetBytes(text)), ["gamma"], request: "order-1");
+        Assert.Equal(RefusalKind.RequestReused, (await Assert.ThrowsAsync<RefusedException>(() => ShareAsync(text, null, "order-1"))).Kind);
+        Assert.Equal(RefusalKind.RequestReused, (await Assert.ThrowsAsync<RefusedException>(() => ShareAsync($"{text[1..]}b", first.EraseAt, "order-1"))).Kind);
+        var toOthers = _alpha.ShareAsync(new MemoryStream(Encoding.UTF8.GetBytes(text)), ["gamma"], first.EraseAt, "order-1");
         Assert.Equal(RefusalKind.RequestReused, (await Assert.ThrowsAsync<RefusedException>(() => toOthers)).Kind);
         Assert.Equal(IdOf("beta"), (await _beta.ShareJsonAsync(Tea, ["alpha"], request: "order-1")).Sender);
     }
@@ -258,7 +285,7 @@ public sealed class PrivateValueTests : IAsyncLifetime
         await RefusedAsync(PrivateValueProblem.ValueInvalid, _alpha.ShareJsonAsync(Tea, Enumerable.Repeat("beta", 1000)));
         await RefusedAsync(PrivateValueProblem.ValueTooLarge, _alpha.ShareAsync(new MemoryStream(new byte[PrivateValue.MaxLength + 1]), ["beta"]));
 
-        var refusal = await RefusedAsync(PrivateValueProblem.ValueInvalid, _beta.OpenJsonAsync<Price>(await ShareAsync("""{"cents":secret}""")));
+        var refusal = await RefusedAsync(PrivateValueProblem.ValueInvalid, _alpha.OpenJsonAsync<Price>(await ShareAsync("""{"cents":secret}""")));
         Assert.DoesNotContain("cents", $"{refusal}", StringComparison.Ordinal);
     }
 
@@ -326,7 +353,7 @@ public sealed class PrivateValueTests : IAsyncLifetime
 
     private async Task StartAsync(TypedStateMachine machine, ProtocolLimits? limits = null)
     {
-        (_chain, _values) = (new InMemoryClient(machine, limits, _clock), new TestPrivateValues());
+        (_machine, _chain, _values) = (machine, new InMemoryClient(machine, limits, _clock), new TestPrivateValues());
         _alpha = await _values.StartAsync(_chain.As("alpha"));
         _beta = await _values.StartAsync(_chain.As("beta"));
         _gamma = await _values.StartAsync(_chain.As("gamma"));
