@@ -14,6 +14,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
     internal static readonly Mutant[] Mutants =
     [
         .. MembershipMutants.All,
+        .. ValueMutants.All,
         new(
             "a replay may change the rows of a block",
             "src/HotStuff.Cluster/State/Divergence/StoredChecksums.cs",

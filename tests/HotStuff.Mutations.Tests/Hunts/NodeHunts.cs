@@ -1,4 +1,5 @@
 using HotStuff.NodeSimulation;
+using HotStuff.NodeSimulation.Tests;
 using HotStuff.Simulation;
 
 namespace HotStuff.Mutations.Tests;
@@ -29,7 +30,11 @@ internal static class NodeHunts
         .Select(faults => KeyValuePair.Create<string, Action>($"nodes: {faults}", () => Search(faults)))
         .Append(new("nodes: busy", () => Search("none", Busy)))
         .Append(new("nodes: unmounted disks", () => Search("none", script: UnmountedDisks.RunAsync)))
+        .Concat(Enum.GetValues<ValueFault>().Select(fault => OfValues($"{fault}", ValueScenario.Of(fault))))
+        .Concat([OfValues("none", ValueScenario.Of(default)), OfValues("restore", ValueScenario.Of(default, LifeEvent.Disaster))])
         .Concat(Members).Append(new(MembershipMutants.Hunt, MembershipMutants.RunTests)).ToDictionary(StringComparer.Ordinal);
+
+    private static KeyValuePair<string, Action> OfValues(string name, NodeSpec spec) => new($"values: {name}", () => Search(spec));
 
     // Some command then arrives while timers are overdue.
     private static NodePlan Busy(NodePlan plan) => plan with { Think = TimeSpan.FromMilliseconds(100), Healed = TimeSpan.FromSeconds(5) };
@@ -60,7 +65,11 @@ internal static class NodeHunts
     {
         // These faults are mild, so the unmodified code recovers at once, and waiting for minutes would only take time.
         var spec = new NodeSpec { Faults = faults.Split(','), RecoveryBound = TimeSpan.FromSeconds(20) };
-        spec = spec with { Adjust = adjust ?? spec.Adjust, Script = script };
+        Search(spec with { Adjust = adjust ?? spec.Adjust, Script = script });
+    }
+
+    private static void Search(NodeSpec spec)
+    {
         foreach (var seed in Enumerable.Range(1, Seeds).FromFirstSeed(seed => seed))
         {
             if (NodeWorld.Run(seed, spec).Violation is { } violation)
