@@ -147,8 +147,8 @@ internal sealed record NodePlan
             SignedCommands = isSigned,
             BatchDigests = isSigned && dice.Chance(850),
             TypedFormat = !isSigned ? 1
-                : spec.Service?.TypedFormat ?? dice.Below(1000)
-                    switch { < 210 => 6, < 300 => 5, < 450 => 4, < 600 => 3, < 800 => 2, _ => 1 },
+                : spec.Service?.TypedFormat
+                    ?? dice.Below(1000) switch { < 210 => 6, < 300 => 5, < 450 => 4, < 600 => 3, < 800 => 2, _ => 1 },
             // Without a snapshot, an absent replica must fetch all the blocks that it has missed.
             SnapshotBlocks = faults.Exists(fault => fault.Kind == NodeFaults.Absence) ? 1000
                 : faults.Exists(NeedsPruning) ? MinSnapshotBlocks
