@@ -152,9 +152,10 @@ public sealed class SharedContentTests : IAsyncLifetime
 
     public sealed record Discounted(string Item, long Cents, int Percent) : Line(Item, Cents);
 
-    public sealed record Cash(long Cents) : Payment;
+    // A DateTime makes the check read these two back.
+    public sealed record Cash(long Cents, DateTime At = default) : Payment;
 
-    public sealed record Cheque(long Cents) : IPaper;
+    public sealed record Cheque(long Cents, DateTime At = default) : IPaper;
 
     public union Either(Line, Cash);
 
