@@ -29,7 +29,7 @@ public sealed record PrivateValue(
 /// <summary>Who has a <see cref="PrivateValue"/>, by the members' own statements. The lists have their ids.</summary>
 /// <param name="IsErased">Whether it is erased, or was never shared.</param>
 /// <param name="Undelivered">The readers that are still waiting for it.</param>
-/// <param name="Holders">The members that have it, including those that have not confirmed an erasure or a revocation.</param>
+/// <param name="Holders">The members that have it. After its erasure, those that have not confirmed that.</param>
 public sealed record PrivateValueStatus(bool IsErased, ImmutableArray<string> Undelivered, ImmutableArray<string> Holders);
 
 /// <summary>How much one sender can make one reader hold. Erased values do not count.</summary>

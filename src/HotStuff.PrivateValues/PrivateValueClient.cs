@@ -35,7 +35,8 @@ public sealed class PrivateValueClient
     /// <param name="eraseAt">When the value is erased; null to keep it for as long as a row holds it.</param>
     /// <param name="request">
     /// An optional request id, such as an <c>Idempotency-Key</c>. A retry with the same id, bytes and readers returns the first result, so
-    /// the command that contains it is a retry too. Each value needs its own id. An empty string is no id.
+    /// the command that contains it is a retry too. Each value needs its own id. An empty string is no id. Once this member
+    /// has no copy any more, only the length and the readers are compared, and no new command may contain the result.
     /// </param>
     /// <param name="cancellationToken">Stops waiting. The value may still be shared.</param>
     public async Task<PrivateValue> ShareAsync(
@@ -114,8 +115,8 @@ public sealed class PrivateValueClient
     }
 
     /// <summary>
-    /// Deletes this member's copy. If this member is the sender, all readers then delete theirs in the background, so that is refused while
-    /// a row holds the value. Erasing a value again does nothing.
+    /// Deletes this member's copy, or, if it is the only one, once the other readers have it. If this member is the sender, all readers
+    /// delete theirs too, so that is refused while a row holds the value. Erasing a value again does nothing.
     /// </summary>
     public async Task EraseAsync(PrivateValue value, CancellationToken cancellationToken = default)
     {
@@ -157,7 +158,7 @@ public sealed class PrivateValueClient
         ImmutableArray<string> names = [.. readers.Take(ValueRules.MaxReaders + 2)];
         if (names.Length > ValueRules.MaxReaders + 1 || names.Any(name => name is not { Length: <= 2 * Ids.MemberBytes }))
             throw Refusals.Of(PrivateValueProblem.ValueInvalid, $"the readers must be up to {ValueRules.MaxReaders} names or ids");
-        var digest = string.IsNullOrEmpty(request) ? null : Calls.IdOf(request, new UsePrivateValues())[..ValueRules.RequestBytes];
+        var digest = !AbsentKey.IsIdentifier(request) ? null : Calls.IdOf(request, new UsePrivateValues())[..ValueRules.RequestBytes];
         return new ShareTerms(names, eraseAt?.ToUnixTimeMilliseconds() ?? ValueRow.Never, digest);
     }
 

@@ -47,7 +47,9 @@ public sealed class PrivateValueTable : IMachinePart, Offline.IDrilledPart
     /// Makes a member a reader of a value, which it then fetches from any holder. This does nothing if the member is a reader already, or
     /// if the value is erased.
     /// </summary>
-    /// <remarks>The command is refused if the sender's <see cref="ReaderShare"/> at that member is full.</remarks>
+    /// <remarks>
+    /// The command is refused if it overfills the sender's <see cref="ReaderShare"/> at that member. Other callers may fill it twice.
+    /// </remarks>
     /// <param name="value">A value of the command, or of a row.</param>
     /// <param name="member">The name or id of a current member.</param>
     public void Grant(PrivateValue value, string member)
@@ -57,8 +59,6 @@ public sealed class PrivateValueTable : IMachinePart, Offline.IDrilledPart
             return;
         if (row.StateOf(id) is null && row.Holders.Length > ValueRules.MaxReaders)
             throw Refusals.Invalid($"a value may have {ValueRules.MaxReaders} readers");
-        if (id != row.Sender && !row.IsAt(id) && Ledger.WhyFull(id, row.Sender, row.Length) is { } detail)
-            throw Refusals.InRules(PrivateValueProblem.ReaderShareFull, detail);
         var state = row.IsAt(id) ? HolderState.Holding : row.Stage == Stage.Registered ? HolderState.Named : HolderState.Awaiting;
         Values.Save(row.With(id, state));
     }

@@ -13,12 +13,10 @@ internal static class Refusals
 
     public static RuleRefusal NoMember(string name) => Invalid($"the reader '{name[..Math.Min(name.Length, 100)]}' is not a member");
 
-    public static RuleRefusal NotTheSender(Guid id) =>
-        InRules(PrivateValueProblem.ValueForbidden, $"only its sender can put the value {id} into a command");
-
     /// <summary>Returns the row of a value in a command, which must be exactly as the caller has shared it.</summary>
     public static ValueRow RequireOwn(PrivateValue value, ClientGrant? caller, Func<PrivateValue, ValueRow?> find) =>
-        value.Sender != caller?.Owner ? throw NotTheSender(value.Id)
+        value.Sender != caller?.Owner
+            ? throw InRules(PrivateValueProblem.ValueForbidden, $"only its sender can put the value {value.Id} into a command")
         : find(value) is { IsErased: false } row && row.ToValue() == value ? row
         : throw InRules(PrivateValueProblem.ValueErased, Gone(value.Id));
 

@@ -63,7 +63,7 @@ internal sealed class Eraser
         var self = _holding.Self;
         using var claim = await _holding.Claims.SeizeAsync(ids, cancel);
         var (rows, _) = await Chain.ReadAsync(_holding.Sender, ids, cancel);
-        var ended = ids.Where(id => rows.GetValueOrDefault(id) is { } row && row.Knows(self) ? row.HasEndedFor(self) : isRecorded).ToList();
+        var ended = ids.Where(id => rows.TryGetValue(id, out var row) && row.Decides(self) ? row.HasEndedFor(self) : isRecorded).ToList();
         // A restore repeats only erasures. A revocation that it has undone gives the value back.
         var isErased = ended.ToLookup(id => isRecorded || rows[id].IsErased);
         _holding.Forget(ended);

@@ -73,6 +73,10 @@ internal sealed class Holder
     /// <summary>The senders that have a folder.</summary>
     public IEnumerable<string> StoredSenders(string self) => SendersIn(_files, self);
 
+    /// <summary>The senders whose values may be here at a start. Only the backup may have a folder, and it may be away.</summary>
+    public IEnumerable<string> FirstSenders(Overview overview) =>
+        StoredSenders(overview.Self).Concat(_files is MirroredFiles ? overview.Members.Select(member => member.Id) : []);
+
     /// <summary>Values that are set aside do not count, because no other host takes them.</summary>
     public bool HasValues(string self) => StoredSenders(self).Select(sender => HoldingOf(self, sender))
         .Any(holding => holding.Shelf.Entries.Any(entry => !holding.SetAside.Until.ContainsKey(entry.Id)));

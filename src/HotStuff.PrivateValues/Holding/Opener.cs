@@ -27,8 +27,10 @@ internal sealed class Opener(Holder holder, TimeSpan patience)
             var row = await FindAsync(value, cancellation);
             if (row is not null && !row.Knows(self))
                 throw Refusals.NoReader(row, self);
-            if (row is null || !row.IsFor(self) || Convert.ToHexStringLower(row.Commitment) != value.Commitment)
+            if (row is not { IsErased: false } || Convert.ToHexStringLower(row.Commitment) != value.Commitment)
                 throw Refusals.Of(PrivateValueProblem.ValueErased, Refusals.Gone(value.Id));
+            if (!row.IsFor(self))
+                throw Refusals.Of(PrivateValueProblem.ValueErased, $"the value {row.Id} is revoked from this member, or it gave it up");
             var holding = await holder.HoldingOfAsync(value.Sender, cancellation);
             // An erasure that has read an older row may be about to delete the file, which must then not be acknowledged.
             if (!holding.Claims.IsSeized(row.Id) && await OpenStoredAsync(holding, row, cancellation) is { } stored)

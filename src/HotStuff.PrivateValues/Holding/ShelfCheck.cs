@@ -142,7 +142,7 @@ internal sealed class ShelfCheck(Holder holder, Holding holding)
     }
 
     private bool IsKnown(FileEntry entry, Dictionary<Guid, ValueRow> rows) =>
-        rows.TryGetValue(entry.Id, out var row) && row.Knows(holding.Self) && entry.Is(row);
+        rows.TryGetValue(entry.Id, out var row) && row.Decides(holding.Self) && entry.Is(row);
 
     /// <summary>A restore, or another host of the member, can end the wait for a value without this host's queues.</summary>
     private async Task ForgetUnwantedAsync(CancellationToken cancellation)

@@ -67,7 +67,7 @@ internal sealed class Synchronizer
             _tidying.Start(isPatient, stopping);
         Announce(overview, role, isPatient, stopping);
 
-        var known = backlogs.Select(backlog => backlog.Sender).Concat(_senders.IsEmpty ? _holder.StoredSenders(self) : []).Append(self);
+        var known = backlogs.Select(backlog => backlog.Sender).Concat(_senders.IsEmpty ? _holder.FirstSenders(overview) : []).Append(self);
         foreach (var sender in known.Where(sender => !_senders.ContainsKey(sender)))
             _senders = _senders.Add(sender, new SenderJobs(_holder, await _holder.HoldingOfAsync(sender, stopping)));
         WatchSiblings(role, isPatient, stopping);

@@ -36,7 +36,8 @@ internal sealed class HeldValues(MachineState state, ValueLedger ledger) : IRule
         PartObjects.Write(command, TypedJson.In(state.JsonRules).GetTypeInfo(command.GetType()), JsonText.Utf8, contained);
         foreach (var value in contained.Cast<PrivateValue>())
         {
-            var row = Refusals.RequireOwn(value, state.Caller, Find);
+            // A sender that has passed a value on cannot tell it from another with the same request identifier.
+            var row = Refusals.RequireOwn(value, state.Caller, one => Find(one) is { } own && own.IsFor(one.Sender) ? own : null);
             Save(row.Stage == Stage.Untracked ? row.Released(Stage.Untracked) : row);
             _admitted.Add((value.Sender, value.Id));
         }
@@ -58,11 +59,10 @@ internal sealed class HeldValues(MachineState state, ValueLedger ledger) : IRule
             .Select(one => (Sender: Convert.ToHexStringLower(one, 0, Ids.MemberBytes), Id: Ids.Read(one.AsSpan(Ids.MemberBytes))))
             .ToList();
         var (listed, values) = (before.ToHashSet(), held.Cast<PrivateValue>());
+        // Only its sender releases a value. The rules may have read another's from a text, which nobody has checked.
         var added = values.Where(value => !listed.Contains((value.Sender, value.Id))).Select(Find).OfType<ValueRow>()
-            .Where(value => value.Stage != Stage.Untracked).DistinctBy(value => (value.Sender, value.Id)).ToList();
-        // The rules may have read it from a text, which nobody has checked.
-        if (added.Find(value => value.Stage == Stage.Registered && value.Sender != state.Caller?.Owner) is { } foreign)
-            throw Refusals.NotTheSender(foreign.Id);
+            .Where(value => value.Stage != Stage.Untracked && (value.Stage != Stage.Registered || value.Sender == state.Caller?.Owner))
+            .DistinctBy(value => (value.Sender, value.Id)).ToList();
         listed.ExceptWith(values.Select(value => (value.Sender, value.Id)));
         if (added.Count == 0 && listed.Count == 0)
             return;
@@ -90,9 +90,20 @@ internal sealed class HeldValues(MachineState state, ValueLedger ledger) : IRule
             else
                 throw Refusals.Invalid($"no row holds the value {row.Id}: store it in a table, or share it with a time of erasure");
         }
+
+        foreach (var (reader, sender) in _changed.Values.SelectMany(NewReadersOf).Distinct())
+        {
+            // Others may use a second share, so that a sender cannot block their grants by filling the first.
+            if (ledger.WhyFull(reader, sender, values: 0, bytes: 0, shares: sender == state.Caller?.Owner ? 1 : 2) is { } detail)
+                throw Refusals.InRules(PrivateValueProblem.ReaderShareFull, detail);
+        }
     }
 
     public string? PayerOf(ReadOnlySpan<byte> key) => LedgerKeys.SenderIn(key);
+
+    private static IEnumerable<(string Reader, string Sender)> NewReadersOf(ValueRow row) => Enumerable.Range(1, row.Holders.Length - 1)
+        .Where(index => Place.Of(row, index).IsCounted && !Place.Of(row.Origin, index).IsCounted)
+        .Select(index => (row.Holders[index].Member, row.Sender));
 
     private static byte[] Encode(List<(string Sender, Guid Id)> values)
     {

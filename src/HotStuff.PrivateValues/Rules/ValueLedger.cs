@@ -64,11 +64,12 @@ internal class ValueLedger(TypedStateMachine machine, Func<int, ReaderShare> sha
 
     public void SetContacts(string member, IEnumerable<Contact> all) => Entries.Put(LedgerKeys.Contacts(member), ContactList.ToBytes(all));
 
-    /// <summary>Null if the sender's share at a reader has room for a value.</summary>
-    public string? WhyFull(string reader, string sender, int length)
+    /// <summary>Null if the sender's share at a reader has room for so many more values and bytes.</summary>
+    public string? WhyFull(string reader, string sender, int values, int bytes, int shares = 1)
     {
         var (share, held) = (shareIn(State.Version), Queues.AccountOf(reader, sender));
-        return held.Values < share.Values && held.Bytes + length <= share.Bytes ? null : FormattableString.Invariant(
+        var fits = held.Values + values <= (Int128)shares * share.Values && held.Bytes + bytes <= (Int128)shares * share.Bytes;
+        return fits ? null : FormattableString.Invariant(
             $"{State.Owners.Find(reader)!.Name} holds at most {share.Values} values and {share.Bytes} bytes of one sender")
             + ": erase some, or raise the share";
     }

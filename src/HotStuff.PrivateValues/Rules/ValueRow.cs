@@ -89,7 +89,10 @@ internal sealed record ValueRow
         : new(
             row.IsErased,
             row.IsErased ? [] : row.MembersIn(HolderState.Awaiting, HolderState.Named),
-            row.MembersIn(HolderState.Holding, HolderState.Handing, HolderState.Erasing));
+            // A member that must erase may never have had the value, so the rules must not take it for a holder of a live one.
+            row is { HasTail: true, IsErased: false }
+                ? row.MembersIn(HolderState.Holding, HolderState.Handing)
+                : row.MembersIn(HolderState.Holding, HolderState.Erasing));
 
     public static long DueIn(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadInt64BigEndian(bytes[DueAt..]);
 
@@ -156,13 +159,20 @@ internal sealed record ValueRow
     /// <summary>Whether the member says that it has the value, and must deliver it.</summary>
     public bool IsAt(string member) => StateOf(member) is HolderState.Holding or HolderState.Handing;
 
-    /// <summary>Whether the member's copy has been erased or revoked.</summary>
-    public bool HasEndedFor(string member) => StateOf(member) is HolderState.Erasing or HolderState.Done;
+    /// <summary>Whether the member's copy is erased or revoked. Erasing a used value also ends a copy that is set aside.</summary>
+    public bool HasEndedFor(string member) =>
+        StateOf(member) is HolderState.Erasing or HolderState.Done || (IsErased && Stage != Stage.Registered);
+
+    /// <summary>Whether the chain says what becomes of the member's copy.</summary>
+    public bool Decides(string member) => Knows(member) || HasEndedFor(member);
 
     /// <summary>Whether the chain has ever let the member have the value.</summary>
     public bool Knows(string member) => StateOf(member) is not (null or HolderState.Named);
 
     public bool Has(HolderState state) => Holders.Any(holder => holder.State == state);
+
+    public ImmutableArray<string> MembersIn(params HolderState[] states) =>
+        [.. Holders.Where(holder => states.Contains(holder.State)).Select(holder => holder.Member)];
 
     /// <summary>Sets a member's state, and adds the member if it is new.</summary>
     public ValueRow With(string member, HolderState state) =>
@@ -198,7 +208,4 @@ internal sealed record ValueRow
             index--;
         return index;
     }
-
-    private ImmutableArray<string> MembersIn(params HolderState[] states) =>
-        [.. Holders.Where(holder => states.Contains(holder.State)).Select(holder => holder.Member)];
 }

@@ -31,7 +31,7 @@ internal sealed class ValueRules(MachineState state, PrivateValueTable table)
         row.StateOf(self) == HolderState.Awaiting ? row.With(self, HolderState.Holding) : null);
 
     public void Apply(ErasePrivateValues erase) => Change(erase.Sender, erase.Ids, (row, self) =>
-        self != row.Sender ? Dropped(row, self) : row is { IsErased: false, Rows: 0 } ? row.Erased() : null);
+        self != row.Sender ? GivenUp(row, self) : row is { IsErased: false, Rows: 0 } ? row.Erased() : null);
 
     public void Apply(DropPrivateValues drop) => Change(drop.Sender, drop.Ids, Dropped);
 
@@ -82,6 +82,12 @@ internal sealed class ValueRules(MachineState state, PrivateValueTable table)
             Ledger.Queues.AccountOf(holder, list.Sender).Queued[(int)Work.Erase]);
     }
 
+    /// <summary>The only holder first hands the value to the readers that await it.</summary>
+    private static ValueRow? GivenUp(ValueRow row, string member) =>
+        row.MembersIn(HolderState.Holding, HolderState.Handing) is [var only] && only == member
+            ? row.With(member, HolderState.Handing)
+            : Dropped(row, member);
+
     private static ValueRow? Dropped(ValueRow row, string member) =>
         row.IsFor(member) || row.IsAt(member) ? row.With(member, HolderState.Erasing) : null;
 
@@ -124,7 +130,7 @@ internal sealed class ValueRules(MachineState state, PrivateValueTable table)
         var eraseAt = value.EraseAt?.ToUnixTimeMilliseconds() ?? ValueRow.Never;
         if (eraseAt <= Ledger.Now)
             return new Rejection(value.Id, PrivateValueProblem.ValueInvalid, "the time of erasure has passed");
-        if (readers.Select(reader => Ledger.WhyFull(reader, sender, value.Length)).FirstText() is { } full)
+        if (readers.Select(reader => Ledger.WhyFull(reader, sender, values: 1, value.Length)).FirstText() is { } full)
             return new Rejection(value.Id, PrivateValueProblem.ReaderShareFull, full);
         Ledger.Save(new ValueRow
         {

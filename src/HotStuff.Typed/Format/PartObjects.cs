@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
 namespace HotStuff.Typed;
@@ -14,8 +15,9 @@ internal static class PartObjects
     [ThreadStatic]
     private static List<object>? _found;
 
-    public static bool MayBeIn(Type record) =>
-        HasPlace.GetOrAdd(record, type => RecordTypes.Within([type], TypedJson.Latest).Exists(IsOfPart));
+    /// <summary>A type's own converter hides its members, and may still write such an object.</summary>
+    public static bool MayBeIn(Type record) => HasPlace.GetOrAdd(record, root => RecordTypes.Within([root], TypedJson.Latest)
+        .Exists(type => IsOfPart(type) || (!type.IsEnum && type.IsDefined(typeof(JsonConverterAttribute), inherit: false))));
 
     public static void Watch(JsonTypeInfo type)
     {

@@ -41,6 +41,40 @@ public sealed class RestoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_value_that_only_the_backup_has_is_set_aside_although_the_chain_names_nothing_of_its_sender()
+    {
+        var backup = _world.Backup();
+        Directory.CreateDirectory(_world.PathOf("beta-backup"));
+        await _world.StartAsync("beta", hasBackup: true);
+        var value = await _alpha.StoreAsync(_secret, "beta");
+        await _world.SettleAsync();
+        _world.Restore(backup);
+        Directory.Delete(_world.PathOf("beta"), recursive: true);
+
+        var beta = await _world.StartAsync("beta", hasBackup: true);
+        await beta.WorkAsync();
+
+        Assert.Equal([value.Id], SetAsideAt(beta));
+    }
+
+    [Fact]
+    public async Task A_copy_that_is_set_aside_goes_if_its_host_finds_that_the_rules_have_erased_the_value()
+    {
+        var value = await _alpha.StoreAsync(_secret, "beta");
+        var backup = _world.Backup();
+        await _alpha.SendAsync(new ValueWorld.Pass(value.Id, "beta", "gamma"));
+        await _world.SettleAsync();
+        _world.Restore(backup);
+        await _gamma.WorkAsync();
+        Assert.Equal([value.Id], SetAsideAt(_gamma));
+
+        await _alpha.SendAsync(new ValueWorld.Discard(value.Id));
+        await (await _world.StartAsync("gamma")).WorkAsync();
+
+        Assert.DoesNotContain("gamma", _world.PlacesOf(_secret));
+    }
+
+    [Fact]
     public async Task A_value_stays_aside_for_30_days_across_restarts_and_never_past_its_time_of_erasure()
     {
         var (backup, expiring) = (_world.Backup(), Marker.New());

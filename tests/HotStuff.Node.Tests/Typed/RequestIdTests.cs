@@ -5,7 +5,6 @@ using System.Text.Json;
 using HotStuff.Analyzers;
 using HotStuff.Hosting;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.AspNetCore.SignalR.Client;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.TestKit;
@@ -74,7 +75,7 @@ public sealed class RowLifetimeTests : IAsyncLifetime
         var json = JsonSerializer.Serialize(value);
 
         await SendAsync(new Parse(json, Stores: false));
-        await RefusedAsync(PrivateValueProblem.ValueForbidden, SendAsync(new Parse(json, Stores: true), "beta"));
+        await SendAsync(new Parse(json, Stores: true), "beta");
         Assert.Equal("alpha", await ReadersOfAsync(value));
         await SendAsync(new Parse(json, Stores: true));
         Assert.Equal("alpha beta", await ReadersOfAsync(value));
@@ -123,6 +124,60 @@ public sealed class RowLifetimeTests : IAsyncLifetime
         await RefusedAsync(PrivateValueProblem.ReaderShareFull, SendAsync(new Pass("a", From: null, To: "gamma")));
         await _hosts["alpha"].EraseAsync(values[0]);
         await SendAsync(new Pass("a", From: null, To: "gamma"));
+    }
+
+    [Fact]
+    public async Task All_grants_of_a_command_count_and_a_sender_cannot_block_those_of_others()
+    {
+        var values = await Task.WhenAll(Enumerable.Range(0, Archive.Share + 1).Select(_ => _hosts["alpha"].ShareJsonAsync(1250, [])));
+        await SendAsync(new Put("all", [.. values]));
+        await SendAsync(new Put("one", [values[0]]));
+        await RefusedAsync(PrivateValueProblem.ReaderShareFull, SendAsync(new Pass("all", From: null, To: "gamma")));
+
+        await Task.WhenAll(Enumerable.Range(0, Archive.Share).Select(_ => _hosts["alpha"].ShareJsonAsync(1250, ["gamma"])));
+        await SendAsync(new Pass("one", From: null, To: "gamma"), "beta");
+        await RefusedAsync(PrivateValueProblem.ReaderShareFull, SendAsync(new Pass("all", From: null, To: "gamma"), "beta"));
+    }
+
+    [Fact]
+    public async Task A_seller_that_erases_its_copy_still_hands_it_to_the_buyer()
+    {
+        var (value, late) = (await ShareAsync(), _chain.As("delta"));
+        await SendAsync(new Put("a", [value]));
+        await SendAsync(new Pass("a", From: "alpha", To: null));
+        await _values.DeliverAsync();
+        await SendAsync(new Pass("a", From: "beta", To: "delta"));
+
+        await _hosts["beta"].EraseAsync(value);
+        _hosts["delta"] = await _values.StartAsync(late);
+
+        Assert.Equal("delta", await ReadersOfAsync(value));
+    }
+
+    [Fact]
+    public async Task A_revoked_member_is_no_holder_of_what_it_never_had_and_a_revoked_sender_cannot_use_its_value_again()
+    {
+        _chain.As("delta");
+        var value = await _hosts["alpha"].ShareJsonAsync(1250, ["beta", "delta"], request: "order");
+        await SendAsync(new Put("a", [value]));
+        await SendAsync(new Pass("a", From: "delta", To: null));
+        await SendAsync(new Pass("a", From: "alpha", To: null));
+        await _values.DeliverAsync();
+
+        Assert.Equal([TestAuthorities.OwnerOf("beta")], (await _hosts["alpha"].GetStatusAsync(value)).Holders.ToArray());
+        var other = await _hosts["alpha"].ShareJsonAsync(9999, ["beta", "delta"], request: "order");
+        await RefusedAsync(PrivateValueProblem.ValueErased, SendAsync(new Put("b", [other])));
+    }
+
+    [Fact]
+    public async Task A_row_with_its_own_converter_holds_its_value()
+    {
+        var value = await ShareAsync();
+        await SendAsync(new Put("a", [value]));
+
+        await SendAsync(new Wrap("a"));
+
+        Assert.Equal("alpha beta", await ReadersOfAsync(value));
     }
 
     [Fact]
@@ -227,12 +282,27 @@ public sealed class RowLifetimeTests : IAsyncLifetime
 
     public sealed record Pass(string Key, string? From, string? To) : ICommand;
 
+    public sealed record Wrap(string Key) : ICommand;
+
+    [JsonConverter(typeof(BoxConverter))]
+    public sealed record Box(PrivateValue Value);
+
+    public sealed class BoxConverter : JsonConverter<Box>
+    {
+        public override Box Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            new(JsonSerializer.Deserialize<PrivateValue>(ref reader, options)!);
+
+        public override void Write(Utf8JsonWriter writer, Box value, JsonSerializerOptions options) =>
+            JsonSerializer.Serialize(writer, value?.Value, options);
+    }
+
     private sealed class Archive : TypedStateMachine
     {
         public const int Share = 5;
 
         private readonly Table<string, ImmutableArray<PrivateValue>> _rows = new("rows");
         private readonly Table<string, PrivateValue> _single = new("single");
+        private readonly Table<string, Box> _boxes = new("boxes");
         private readonly PrivateValueTable _values = new(_ => new ReaderShare(Share, Bytes: 1 << 20));
 
         public override int LatestVersion => 2;
@@ -256,6 +326,12 @@ public sealed class RowLifetimeTests : IAsyncLifetime
         public void Apply(Remove remove) => _rows.Remove(remove.Key);
 
         public void Apply(RemoveTomorrow remove) => Schedule(Now.AddDays(1), new Remove(remove.Key));
+
+        public void Apply(Wrap wrap)
+        {
+            _boxes[wrap.Key] = new Box(_rows[wrap.Key][0]);
+            _rows.Remove(wrap.Key);
+        }
 
         public void Apply(Parse parse)
         {

@@ -188,14 +188,14 @@ public sealed class SharedContentTests : IAsyncLifetime
 
     public sealed class Basket
     {
-        public List<Line> Lines { get; } = [];
+        public IList<Line> Lines { get; } = [];
     }
 
     public sealed class Form
     {
         public long Cents { get; set; }
 
-        public List<Line> Lines { get; set; } = [];
+        public IList<Line> Lines { get; set; } = [];
     }
 
     public sealed class Money

@@ -20,6 +20,7 @@ internal sealed class ValueChecks(NodeWorld world, IReadOnlyList<SimulatedHost> 
     private readonly Dictionary<(string Member, long Second), int> _requests = [];
     private Dictionary<(Guid Value, string Member), Decision> _decisions = [];
     private (Registry Rules, ReplicatedState State)? _reference;
+    private bool _isRestored;
 
     /// <summary>Whether the clocks have jumped beyond the time for which unused and unknown values are kept.</summary>
     public bool IsMonthLater { get; set; }
@@ -45,7 +46,7 @@ internal sealed class ValueChecks(NodeWorld world, IReadOnlyList<SimulatedHost> 
     {
         if (_reference is not var (rules, state) || (state.Last is { } last && world.Chain.Find(last.Height)?.Id != last.Id))
         {
-            (_decisions, rules) = ([], new Registry());
+            (_decisions, rules, _isRestored) = ([], new Registry(), _reference is not null);
             _reference = (rules, state = world.Chain.Replay(rules).First());
         }
 
@@ -59,6 +60,9 @@ internal sealed class ValueChecks(NodeWorld world, IReadOnlyList<SimulatedHost> 
             var delivered = secrets.Select(one => one.Value).OfType<PrivateValue>().Where(one => rules.ReadStatus(one).Undelivered.IsEmpty);
             var revoked = _decisions.Where(row => row.Value == Decision.Revoked).Select(row => row.Key).ToList();
             _settled.UnionWith(revoked.Count == 0 ? [] : delivered.SelectMany(value => revoked.FindAll(key => key.Value == value.Id)));
+            // After a restore, members give up what they have already deleted.
+            if (!_isRestored && secrets.FirstOrDefault(one => one.Value is { } value && IsLost(rules.ReadStatus(value))) is { } lost)
+                world.Fail(Checks.KeepsValues, $"the last holder of {lost} has given it up, although a reader awaits it");
             if (world.Genesis.Limits.TypedFormat >= 6)
                 CheckCosts(rules);
         }
@@ -120,6 +124,8 @@ internal sealed class ValueChecks(NodeWorld world, IReadOnlyList<SimulatedHost> 
 
     public bool IsFiled(Secret secret) => _decisions.ContainsKey((secret.Value!.Id, secret.Sender.Id));
 
+    private static bool IsLost(PrivateValueStatus status) => status is { Undelivered: [_, ..], Holders: [] };
+
     /// <summary>The copies that the active hosts should have.</summary>
     private List<(SimulatedHost Host, Secret Secret)> Wanted()
     {
@@ -139,8 +145,10 @@ internal sealed class ValueChecks(NodeWorld world, IReadOnlyList<SimulatedHost> 
     {
         var isDecided = _decisions.TryGetValue((secret.Value!.Id, member), out var decision);
         var isGranted = isDecided && _ever.Contains((secret.Value.Id, member, Decision.Granted));
-        return secret.EraseAt <= Now || (secret.ErasedAt.Contains(member) && !isGranted) || (!isDecided && IsMonthLater)
-            || decision == Decision.Erased || (decision == Decision.Revoked && Rules.ReadStatus(secret.Value).Undelivered.IsEmpty);
+        var status = Rules.ReadStatus(secret.Value);
+        var isGivenUp = secret.ErasedAt.Contains(member) && !isGranted && (status.Undelivered.IsEmpty || !status.Holders.Contains(member));
+        return secret.EraseAt <= Now || isGivenUp || (!isDecided && IsMonthLater)
+            || decision == Decision.Erased || (decision == Decision.Revoked && status.Undelivered.IsEmpty);
     }
 
     private bool Reads(Guid value, string member) =>
