@@ -76,7 +76,7 @@ internal sealed class Transfer(Holder holder, Holding holding, Source source, Fu
         else if (await (isSmall ? ReceiveSmallAsync(response, row, deadline) : ReceiveLargeAsync(response, row, deadline)))
             Stored.Add(row.Id);
         else
-            (Problem, _hasFalseBytes) = ($"has sent bytes for {row.Id} that do not match its commitment", true);
+            Problem = $"has sent bytes for {row.Id} that do not match its commitment";
     }
 
     private async ValueTask<bool> ReceiveSmallAsync(Stream response, ValueRow row, Deadline deadline)
@@ -87,6 +87,7 @@ internal sealed class Transfer(Holder holder, Holding holding, Source source, Fu
         var isIntact = Commitment.Matches(row, salted);
         if (isIntact)
             _small.Add((FileEntry.Of(row), salted));
+        _hasFalseBytes |= !isIntact;
         return isIntact;
     }
 
@@ -108,8 +109,11 @@ internal sealed class Transfer(Holder holder, Holding holding, Source source, Fu
 
             if (!partial.IsIntact())
             {
+                // The host that has completed another's bytes may be honest.
                 if (partial.Sources.Count > 1)
                     holding.Partials.Dispute(row.Id);
+                else
+                    _hasFalseBytes = true;
                 return false;
             }
 

@@ -138,7 +138,8 @@ internal sealed class ValueChecks(NodeWorld world, IReadOnlyList<SimulatedHost> 
     }
 
     private bool MayBeErased(Secret secret, string member) =>
-        _ever.Contains((secret.Value!.Id, member, Decision.Erased)) || secret.MayBeErasedAt.Contains(member) || secret.EraseAt <= Now;
+        _ever.Contains((secret.Value!.Id, secret.Sender.Id, Decision.Erased)) || secret.MayBeErasedAt.Contains(member)
+        || secret.EraseAt <= Now;
 
     /// <summary>A revoked holder keeps a value while a reader awaits it. The rules may grant a value to a member that gave it up.</summary>
     private bool MustBeGone(Secret secret, string member)
