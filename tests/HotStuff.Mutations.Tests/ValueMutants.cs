@@ -14,6 +14,10 @@ internal static class ValueMutants
             new("Rules/ValueLedger.cs", "Stage: Stage.Stored, Rows: 0", "Stage: Stage.Stored, Rows: < 0"),
             "none", "ErasuresArrive", firstSeed: 1),
         Of(
+            "a sender erases a value that a row holds",
+            new("Rules/ValueRules.cs", "IsErased: false, Rows: 0", "IsErased: false"),
+            "none", "KeepsValues", firstSeed: 8),
+        Of(
             "a revoked holder keeps its copy",
             new("Rules/ValueLedger.cs", "row.Moved(HolderState.Handing, HolderState.Erasing)", "row with { }"),
             "none", "ErasuresArrive", firstSeed: 1),
@@ -22,9 +26,23 @@ internal static class ValueMutants
             new("PrivateValueTable.cs", "=> HolderState.Handing", "=> HolderState.Erasing"),
             "none", "KeepsValues", firstSeed: 1),
         Of(
+            "a value expires by a timer",
+            new(
+                "Rules/ValueLedger.cs",
+                "Entries.Put(LedgerKeys.Row(row.Sender, row.Id), after.ToBytes());",
+                "Entries.Put(LedgerKeys.Row(row.Sender, row.Id), after.ToBytes()); Timers.WakeBy(row.Sender, row.Id, after.Due);"),
+            "none", "OwnCosts", firstSeed: 1),
+        Of(
             "a reader pays for its queues",
             new("Rules/HeldValues.cs", "=> LedgerKeys.SenderIn(key);", "=> null;"),
             "none", "OwnCosts", firstSeed: 1),
+        Of(
+            "only the sender delivers",
+            new(
+                "Transfer/Downloader.cs",
+                ".OrderBy(one => !one.IsOwnMember)",
+                ".Where(one => one.Id == holding.Sender).OrderBy(one => !one.IsOwnMember)"),
+            "FalseBytes", "ValuesArrive", firstSeed: 1),
         Of(
             "a value that the chain does not know is deleted",
             new("Store/SetAside.cs", "now + Milliseconds", "now"),
@@ -49,6 +67,14 @@ internal static class ValueMutants
             "an ordinary client gets its member's values",
             new("Transfer/HostGrants.cs", "grant.Name == Service || request.OnlyPresence", "true"),
             "Intruders", "OnlyReadersHold", firstSeed: 1),
+        Of(
+            "a request needs no proof",
+            new("Transfer/HostGrants.cs", "status.LatestTypedFormat < 6", "true"),
+            "Intruders", "OnlyReadersHold", firstSeed: 3),
+        Of(
+            "a broken transfer starts again",
+            new("Transfer/Partials.cs", "partial.Length == 0 ||", "true ||"),
+            "BrokenLink", "ValuesArrive", firstSeed: 1),
         Of(
             "a reader stays with a slow holder",
             new("Transfer/Transfer.cs", "Elapsed >= Trial && isTooSlow(Rate)", "Elapsed < TimeSpan.Zero && isTooSlow(Rate)"),

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Threading.RateLimiting;
 
 namespace HotStuff.PrivateValues;
 
@@ -106,7 +107,7 @@ internal sealed class Sharer(Holder holder, Opener opener)
         }
     }
 
-    private async Task SharePackAsync(List<Share> pack, TaskCompletionSource isStored, IDisposable turn)
+    private async Task SharePackAsync(List<Share> pack, TaskCompletionSource isStored, RateLimitLease turn)
     {
         try
         {
@@ -235,7 +236,7 @@ internal sealed class Sharer(Holder holder, Opener opener)
         public byte[] Salted { get; init; } = [];
 
         /// <summary>A small value's place among those that wait in memory.</summary>
-        public IDisposable? Place { get; init; }
+        public RateLimitLease? Place { get; init; }
 
         public FileEntry? Entry { get; set; }
 

@@ -42,8 +42,9 @@ internal sealed class DiskFiles(string root) : IValueFiles
         }
     }
 
-    public FileStamp? StampOf(string folder, string name) =>
-        new FileInfo(PathOf(folder, name)) is { Exists: true } file ? new FileStamp(file.Length, file.LastWriteTimeUtc) : null;
+    public FileStamp? StampOf(string folder, string name) => new FileInfo(PathOf(folder, name)) is { Exists: true } file
+        ? new FileStamp(file.Length, new DateTimeOffset(file.LastWriteTimeUtc))
+        : null;
 
     public IDraft CreateDraft() => new Draft(this, Path.Combine(CreateFolder(Drafts), Path.GetRandomFileName()));
 

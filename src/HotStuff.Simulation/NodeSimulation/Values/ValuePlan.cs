@@ -45,7 +45,7 @@ internal sealed record ValuePlan(ValueFault Faults)
     private static readonly LifeEvent[] Events =
         [LifeEvent.Limits, LifeEvent.Limits, LifeEvent.KeyRotation, LifeEvent.Replacement, LifeEvent.Disaster, LifeEvent.Disaster];
 
-    public bool Has(ValueFault fault) => (Faults & fault) != 0;
+    public bool Has(ValueFault fault) => (Faults & fault) != default;
 
     /// <summary>Turns some plans into such runs. These draws come last, so the other seeds are unaffected.</summary>
     public static NodePlan Draw(Dice dice, NodeSpec spec, NodePlan plan)
