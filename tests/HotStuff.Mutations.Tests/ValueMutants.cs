@@ -48,7 +48,7 @@ internal static class ValueMutants
             new("Store/SetAside.cs", "now + Milliseconds", "now"),
             "restore", "KeepsValues", firstSeed: 1),
         Of(
-            "a value is set aside for ever",
+            "a value is set aside permanently",
             new("Store/SetAside.cs", "now + Milliseconds", "now + (100 * Milliseconds)"),
             "restore", "ErasuresArrive", firstSeed: 1),
         Of(

@@ -64,7 +64,7 @@ internal class ValueLedger(TypedStateMachine machine, Func<int, ReaderShare> sha
 
     public void SetContacts(string member, IEnumerable<Contact> all) => Entries.Put(LedgerKeys.Contacts(member), ContactList.ToBytes(all));
 
-    /// <summary>Null if the sender's share at a reader has room for so many more values and bytes.</summary>
+    /// <summary>Null if the sender's share at a reader has room for these additional values and bytes.</summary>
     public string? WhyFull(string reader, string sender, int values, int bytes, int shares = 1)
     {
         var (share, held) = (shareIn(State.Version), Queues.AccountOf(reader, sender));
