@@ -41,7 +41,7 @@ internal sealed class Delivery(Holder holder, Holding holding, Work queue)
                 await holding.Eraser.EraseQueuedAsync(cancellation);
             var started = page.Ids.Chunk(_perTransfer).Select(ids => holding.FetchAsync(ids, isDamaged: false, cancellation)).ToList();
             _fetches.AddRange(started);
-            await ((Task)Task.WhenAll(started).WaitAsync(Patience, holder.Time, cancellation)).Ended();
+            await Task.WhenAll(started).EndsWithinAsync(Patience, holder.Time);
             while (_fetches.FindAll(fetch => !fetch.IsCompleted) is { Count: > MaxSlowTransfers } slow)
                 await Task.WhenAny(slow);
             var ended = _fetches.FindAll(fetch => fetch.IsCompleted);

@@ -3,6 +3,9 @@ namespace HotStuff.PrivateValues;
 /// <summary>The values that a member holds of one sender, and how it fetches them. Each step is safe to repeat. Thread-safe.</summary>
 internal sealed class Holding
 {
+    // A holder that sends just enough could otherwise keep a value unreported for days.
+    private static readonly TimeSpan SlowInterval = TimeSpan.FromSeconds(15);
+
     private readonly Holder _holder;
     private readonly Batcher<FetchResult> _fetches;
     private readonly Lock _lock = new();
@@ -100,9 +103,12 @@ internal sealed class Holding
         var (found, members) = await ReadAsync(claim.Ids, claim.Token);
         var rows = claim.Ids.Select(found.GetValueOrDefault).OfType<ValueRow>().Where(row => row.IsFor(Self)).ToList();
         var lacking = isDamaged ? rows : Shelf.Lacking(rows);
-        var (missing, reasons) = await _holder.Downloader.DownloadAsync(this, lacking, members, claim.Token);
-        var absent = missing.Select(row => row.Id).ToHashSet();
         var name = members.FirstOrDefault(member => member.Id == Sender)?.Name ?? Sender;
+        var download = _holder.Downloader.DownloadAsync(this, lacking, members, claim.Token);
+        while (!await download.EndsWithinAsync(SlowInterval, _holder.Time))
+            Missing.Add(new FetchResult([], Shelf.Lacking(lacking).ConvertAll(row => row.Id), name, "its transfer is slow"));
+        var (missing, reasons) = await download;
+        var absent = missing.Select(row => row.Id).ToHashSet();
         var result = new FetchResult([.. lacking.Select(row => row.Id).Except(absent)], [.. absent], name, reasons);
         Forget([.. claim.Ids.Except(absent)]);
         Missing.Add(result);

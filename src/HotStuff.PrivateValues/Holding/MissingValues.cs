@@ -1,6 +1,6 @@
 namespace HotStuff.PrivateValues;
 
-/// <summary>The values of one sender that no holder has delivered when this host last asked. Thread-safe.</summary>
+/// <summary>The values of one sender that this host has asked for, and that no holder has delivered. Thread-safe.</summary>
 internal sealed class MissingValues(TimeProvider time)
 {
     // A sender can withhold any number.
@@ -16,8 +16,6 @@ internal sealed class MissingValues(TimeProvider time)
                 return [.. _missing.Select(one => (one.Key, new Trouble(one.Value.Last.Describe(one.Key), one.Value.Since, one.Value.At)))];
         }
     }
-
-    public bool IsEmpty => _missing.Count == 0;
 
     public void Add(FetchResult result)
     {

@@ -64,6 +64,7 @@ internal sealed class Transfer(Holder holder, Holding holding, Source source, Fu
         }
 
         await holding.Shelf.AddAsync(_small);
+        holding.Missing.Remove(Stored);
     }
 
     private async ValueTask ReceiveAsync(Stream response, ValueRow row, Deadline deadline)
@@ -120,6 +121,7 @@ internal sealed class Transfer(Holder holder, Holding holding, Source source, Fu
             // The own disk's time does not count against the host.
             deadline.Restart(System.Threading.Timeout.InfiniteTimeSpan);
             await holding.Shelf.AddAsync(partial.Draft, entry);
+            holding.Missing.Remove([row.Id]);
             deadline.Restart(Timeout);
             return true;
         }

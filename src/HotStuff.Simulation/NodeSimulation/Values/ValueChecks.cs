@@ -122,6 +122,10 @@ internal sealed class ValueChecks(NodeWorld world, IReadOnlyList<SimulatedHost> 
         .Where(copy => copy.Host.Running?.Host.Report.Values.Any(one => one.Id == copy.Secret.Value!.Id) != true)
         .Select(copy => $"{copy.Host.Name} lacks {copy.Secret}, and does not say so").FirstOrDefault();
 
+    /// <summary>Names a value whose time of erasure is near.</summary>
+    public string? FindExpiring() => secrets.Where(secret => secret.EraseAt > Now && secret.EraseAt < Now.AddMinutes(1))
+        .Select(secret => $"the end of {secret}").FirstOrDefault();
+
     public bool IsFiled(Secret secret) => _decisions.ContainsKey((secret.Value!.Id, secret.Sender.Id));
 
     private static bool IsLost(PrivateValueStatus status) => status is { Undelivered: [_, ..], Holders: [] };

@@ -87,6 +87,9 @@ internal sealed class ValueWorkload : Workload
             host.Disk.IsFull = (host.Backup ?? host.Disk).IsFull = false;
         await RequireAsync(judge, Checks.ValuesArrive, Books.FindUndelivered);
         await RequireAsync(judge, Checks.ValuesArrive, Books.FindUnreported);
+        // With the jump, the chain would forget an erasure of the last moment before every host has polled.
+        await World.WaitAsync(judge, Books.FindExpiring);
+        await judge.Delay(TimeSpan.FromSeconds(2));
         await RequireAsync(judge, Checks.ErasuresArrive, Books.FindLeftover);
         World.Note("31 days pass");
         (World.Network.Jump, Books.IsMonthLater) = (World.Network.Jump + TimeSpan.FromDays(31), true);
