@@ -73,6 +73,9 @@ public sealed class EpochTests
         await using var nodes = new TestNodes(4) { Tls = TlsMode.Required };
         for (var i = 0; i < 4; i++)
             await nodes.StartAsync(i, "view-timeout.base = 24 s, view-timeout.max = 24 s");
+        // A replica discards a proposal that precedes its leader's handshake, and only a timeout would make up for that.
+        foreach (var node in nodes.Nodes.Values)
+            await Eventually.Holds(async () => (await node.PeersAsync(default)).Connected.Count == 3);
         await using var client = await HotStuffClient.ConnectAsync(nodes.ClientOptions with { OverallTimeout = TimeSpan.FromSeconds(15) });
         await client.SubmitAsync(StateMachine.KeyValueCommand.Increment("n"u8, 1));
         await nodes.Nodes[3].StopAsync();
