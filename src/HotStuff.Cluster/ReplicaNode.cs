@@ -38,7 +38,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         Genesis = genesis;
         _opened = opened;
         _shutdown = new NodeShutdown(opened.Signer, opened.Runtime);
-        _actors = new NodeActors(settings, genesis, opened);
+        _actors = new NodeActors(settings, genesis, opened, _shutdown);
         _clientPort = new ClientPort(settings, genesis, opened);
         _ops = new OpsMembership(settings, opened.Self, opened.Epochs, loggers, _shutdown);
         _status = new StatusReporter(settings, genesis, opened, _actors, _clientPort, _ops, _shutdown);

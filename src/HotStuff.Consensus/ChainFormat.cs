@@ -53,6 +53,9 @@ internal readonly struct ChainFormat(bool signedCommands, bool batchDigests, int
     /// <summary>The snapshot interval counts the work of typed commands as well as their bytes.</summary>
     public bool WeighsCommands => typedFormat >= 2;
 
+    /// <summary>The snapshot interval also counts what typed commands, timers and migrations write.</summary>
+    public bool WeighsWrites => typedFormat >= 6;
+
     /// <summary>The responses to a typed state machine's ordered reads are kept for retries, and so are replicated state.</summary>
     public bool KeepsReads => typedFormat < 4;
 

@@ -1,8 +1,5 @@
 using System.Globalization;
-using System.Reflection;
 using System.Runtime.CompilerServices;
-using System.Text.Json.Serialization;
-using System.Text.Json.Serialization.Metadata;
 
 namespace HotStuff.TestKit;
 
@@ -105,76 +102,10 @@ public static class Contract
             yield return $"{kind} {handler.Request.Name} -> {RecordTypes.NameOf(handler.Answer)}";
         }
 
-        var tables = declared.Tables.Where(one => one.Since <= version).Select(one => one.Table).ToList();
-        var keys = tables.ConvertAll(table => table.KeyFormat);
-        foreach (var table in tables)
-        {
-            yield return $"table {table.Name}: {table.KeyFormat.Name} -> {RecordTypes.NameOf(table.GetType().GenericTypeArguments[1])}";
-            foreach (var index in table.Indexes.Where(index => index.Declaration.Since <= version))
-            {
-                var (many, unique) = (index.Declaration.HasManyKeys ? "many " : "", index.Declaration.IsUnique ? " unique" : "");
-                yield return $"index {index.Declaration.Name} of {table.Name}: {many}{index.KeyFormat.Name}{unique}";
-                keys.Add(index.KeyFormat);
-            }
-        }
-
-        var roots = declared.RootsIn(version).Concat(keys.SelectMany(key => key.Enums));
-        foreach (var type in RecordTypes.Within(roots, version).Where(type => Nullable.GetUnderlyingType(type) is null))
-        {
-            if (type.IsEnum)
-            {
-                var values = TypedJson.ValuesOf(type, version).Select(value => $"{value.Name} = {Text(value.GetRawConstantValue())}");
-                yield return $"type {type.Name}: {string.Join(", ", values)}{OptionsOf(type)}";
-            }
-            else if (type != typeof(Nothing) && TypedJson.In(version).GetTypeInfo(type).Kind == JsonTypeInfoKind.Object)
-            {
-                var members = RecordTypes.MembersOf(type, version).Select(Describe);
-                var subtypes = RecordTypes.DerivedFrom(type, version).Select(one => $" or {one.TypeDiscriminator} {one.DerivedType.Name}");
-                var tag = TypedJson.In(version).GetTypeInfo(type).PolymorphismOptions?.TypeDiscriminatorPropertyName;
-                yield return $"{(type.IsValueType ? "struct" : "type")} {RecordTypes.NameOf(type)}({string.Join(", ", members)})"
-                    + $"{string.Concat(subtypes)}{(tag is null ? "" : $" by {tag}")}{OptionsOf(type)}";
-            }
-        }
+        var tables = declared.Tables.Where(one => one.Since <= version).Select(one => one.Table);
+        foreach (var line in new ContractLines([.. tables], declared.RootsIn(version), version, isStored: false).All)
+            yield return line;
     }
-
-    private static string Describe(JsonPropertyInfo member) =>
-        $"{member.Name}: {RecordTypes.NameOf(member.PropertyType)}{(member.IsSetNullable && !member.PropertyType.IsValueType ? "?" : "")}"
-        + member.AssociatedParameter switch
-        {
-            null or { IsMemberInitializer: true } => member.IsRequired ? " required" : $" init{Default(InitialValueOf(member))}",
-            { HasDefaultValue: true } parameter => Default(TypedJson.DefaultOf(parameter)),
-            _ => "",
-        }
-        + OptionsOf(member.AttributeProvider!);
-
-    private static string Default(object? value) => value is IConvertible or Guid or TimeSpan ? $" = {Text(value)}" : "";
-
-    private static object? InitialValueOf(JsonPropertyInfo member)
-    {
-        try
-        {
-            var json = TypedJson.In(TypedJson.Latest).GetTypeInfo(member.DeclaringType);
-            var constructor = json.ConstructorAttributeProvider as ConstructorInfo;
-            var record = constructor?.Invoke([.. constructor.GetParameters().Select(one => TypedJson.ZeroOf(one.ParameterType))]);
-            return record is null ? null : member.Get!(record);
-        }
-        catch (TargetInvocationException)
-        {
-            // The record's constructor rejects empty arguments, so the member's value cannot be found this way.
-            return null;
-        }
-    }
-
-    /// <summary>Describes the attributes that change the JSON in ways that the line would not otherwise show.</summary>
-    private static string OptionsOf(ICustomAttributeProvider owner) => string.Concat(owner.GetCustomAttributes(inherit: true).Select(
-        attribute => attribute switch
-        {
-            FlagsAttribute => " [flags]",
-            JsonNumberHandlingAttribute numbers => $" [{numbers.Handling}]",
-            JsonIgnoreAttribute ignore => $" [{ignore.Condition}]",
-            JsonUnmappedMemberHandlingAttribute unknown => $" [{unknown.UnmappedMemberHandling}]",
-            _ => "",
-        }));
 
     private static string? Text(object? value) => Convert.ToString(value, CultureInfo.InvariantCulture);
 }

@@ -162,12 +162,14 @@ public abstract class TypedStateMachine
     {
         _undo.Clear();
         State.Store.Restore(snapshot);
+        _changes.Contract.RequireOwn();
     }
 
     void IStateMachine.Restore(Stream snapshot)
     {
         _undo.Clear();
         State.Store.Restore(snapshot);
+        _changes.Contract.RequireOwn();
     }
 
     Digest IStateMachine.Digest() => State.Store.Digest();
@@ -188,7 +190,12 @@ public abstract class TypedStateMachine
     {
         _undo.Clear();
         Due.Forget();
+        _changes.Contract.RequireOwn();
     }
+
+    string IStoredMachine.DescribeContract() => _changes.Contract.Describe(LatestVersion);
+
+    string? IStoredMachine.WhyMisread(string contract, int lastVersion) => _changes.Contract.WhyMisread(contract, lastVersion);
 
     bool ITimedMachine.TryRead(in CommandContext next, ReadOnlySpan<byte> query, IBufferWriter<byte> result) =>
         _queries.TryRead(next, query, result);

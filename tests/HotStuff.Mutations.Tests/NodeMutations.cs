@@ -18,8 +18,15 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
         new(
             "a replay may change the rows of a block",
             "src/HotStuff.Cluster/State/Divergence/StoredChecksums.cs",
-            "if (_current.OutcomeOf(block) is { } stored)",
-            "if (_current.OutcomeOf(block) is { } stored && stored == outcome)",
+            "if (page.OutcomeOf(block) is { } stored)",
+            "if (page.OutcomeOf(block) is { } stored && stored == outcome)",
+            ["nodes: restart"],
+            ["NeverStops", "EqualStates"]),
+        new(
+            "a new build may read the stored rows differently",
+            "src/HotStuff.Typed/Versions/StoredContract.cs",
+            "!own.SequenceEqual(recorded, StringComparer.Ordinal)",
+            "own is null",
             ["nodes: restart"],
             ["NeverStops", "EqualStates"]),
         new(

@@ -15,7 +15,7 @@ namespace HotStuff.Cluster;
 /// Starts and connects the node's actors (docs/internals/architecture.md, "Inside a replica"), and owns the state and counters that they
 /// share.
 /// </summary>
-internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedNode opened) : IDisposable
+internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedNode opened, NodeShutdown shutdown) : IDisposable
 {
     private readonly ActorSystem _system = opened.System;
     private readonly IReplicaStore _store = opened.Store;
@@ -304,6 +304,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             Height = _executed,
             Checksums = Checksums,
             Build = build,
+            IsStopping = () => shutdown.HasBegun,
             Store = _store,
             StoreKeepsBlocks = settings.Durability != Durability.Memory,
             HasPeers = _epochs.Now.HasPeers,

@@ -20,7 +20,7 @@ internal sealed class UnnamedData(MachineFile file, IStateMachine machine, NodeS
     {
         try
         {
-            backend.Start(committed, replays: false);
+            backend.Start(committed);
         }
         catch (InvalidDataException e)
         {

@@ -9,6 +9,9 @@ namespace HotStuff.StateMachine;
 /// </summary>
 internal sealed partial class ReplicatedState
 {
+    // The weight of a command covers this much of its writes.
+    private const long UsualWrittenBytes = 1024;
+
     private readonly IStateMachine _machine;
     private readonly SignatureCheck? _verify;
     private readonly List<string?> _historyPayers = [];
@@ -154,6 +157,7 @@ internal sealed partial class ReplicatedState
             _bytesSinceSnapshot += (long)block.CommandCount * stored.CommandWeight;
         (_clients.Observer, _clients.Guard, Guard.Block) = (Observer, Guard, block);
         _historyPayers.Clear();
+        var written = Stored?.Store.WrittenBytes ?? 0;
         var results = new BatchResults[block.Batches.Count];
         var room = ResultBudget.OfBlock;
         var context = Rules.ForCommand(block.Id, block.Height, block.Time);
@@ -170,6 +174,9 @@ internal sealed partial class ReplicatedState
             took?.Add(Clock?.GetElapsedTime(started) ?? TimeSpan.Zero);
         }
 
+        // Reads cannot count, because a correct new build may make fewer of them.
+        if (_limits.Format.WeighsWrites && Stored is { Store: var store })
+            _bytesSinceSnapshot += Math.Max(0, store.WrittenBytes - written - (block.CommandCount * UsualWrittenBytes));
         return results;
     }
 

@@ -35,7 +35,14 @@ internal interface IStoredMachine
     /// <summary>The <see cref="Checksum"/> of the writes since the last call that a node stores, but that peers do not compare.</summary>
     uint TakeUncomparedChecksum() => 0;
 
+    /// <summary>All that decides how this program reads its entries, in lines of text.</summary>
+    string DescribeContract() => "";
+
+    /// <summary>Null if this program reads entries as the one with that contract did, up to a version of the rules.</summary>
+    string? WhyMisread(string contract, int lastVersion) => null;
+
     /// <summary>Called after the entries have been replaced with the state at the given height.</summary>
+    /// <exception cref="ContractException">This program would misread them.</exception>
     void OnRestored(Height height)
     {
     }
@@ -68,6 +75,9 @@ internal sealed class EntryStore(ISnapshotFormat format, params byte[][] queues)
 
     /// <summary>Changes when the entries are replaced, which invalidates whatever was read from them.</summary>
     public int Generation { get; private set; }
+
+    /// <summary>The state machine's own measure of its writes, for the snapshot interval. Only its growth is deterministic.</summary>
+    public long WrittenBytes { get; set; }
 
     /// <summary>The entries as the state machine wrote them. Modify them only through the methods of this class.</summary>
     public IEntries Entries => _visible ?? OpenLedger();

@@ -10,7 +10,7 @@ internal sealed class HeapState(ReplicatedState state, ChainId chain, ISnapshotS
     /// <summary>Receives the height of a snapshot that turns out to be damaged.</summary>
     public Action<Height> SnapshotDamaged { get; init; } = _ => { };
 
-    public void Start(Height committed, bool replays) => this.RestoreNewest(snapshots, committed);
+    public void Start(Height committed, Action<Height>? check = null) => this.RestoreNewest(snapshots, committed);
 
     public bool TryRestore(SnapshotManifest snapshot) => snapshots.TryRead(snapshot, SnapshotDamaged, contents =>
     {

@@ -14,8 +14,11 @@ internal interface IStateBackend : IDisposable
 
     /// <summary>Restores the newest usable state at or below the committed height. Without one, the state stays initial.</summary>
     /// <param name="committed">The height of the store.</param>
-    /// <param name="replays">Whether to prefer a snapshot to a later saved state, so that the blocks after it are executed again.</param>
-    void Start(Height committed, bool replays);
+    /// <param name="check">
+    /// If a saved state is later than its snapshot, this first gets the saved height, and may execute blocks on a copy of the snapshot.
+    /// Whatever it does, the saved state stays.
+    /// </param>
+    void Start(Height committed, Action<Height>? check = null);
 
     /// <summary>Replaces the state with a stored snapshot; false if the snapshot is absent or damaged.</summary>
     /// <exception cref="InvalidDataException">The snapshot is intact, but the state machine cannot read it.</exception>

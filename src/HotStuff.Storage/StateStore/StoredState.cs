@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 
@@ -14,6 +15,7 @@ internal sealed class StoredState : IStateBackend
 {
     private const string Live = "live";
     private const string Next = "next";
+    private const string Scratch = "scratch";
 
     // A digest takes a scan of all entries, during which commands wait.
     private const long MaxDigestBytes = 32 * 1024 * 1024;
@@ -43,6 +45,7 @@ internal sealed class StoredState : IStateBackend
     // Finding out a snapshot's format takes a read of its first chunk.
     private readonly ConditionalWeakTable<SnapshotManifest, ICheckpointFormat> _formats = [];
     private readonly CancellationTokenSource _ending = new();
+    private string _liveName = Live;
     private IStoredEntries? _live;
     private volatile ExceptionDispatchInfo? _failure;
     private Height _committedAtStart;
@@ -105,27 +108,20 @@ internal sealed class StoredState : IStateBackend
     /// <summary>
     /// Resumes from the last write batch if its block is committed and the database is not suspect, and otherwise from a snapshot.
     /// </summary>
-    public void Start(Height committed, bool replays)
+    public void Start(Height committed, Action<Height>? check = null)
     {
         var disk = _setup.Disk;
         _committedAtStart = committed;
         _isSuspect = disk.IsSuspect;
         foreach (var name in disk.Names.Where(name => name is not (Live or SavedFeed.Name) && !Checkpoints.IsKept(name) && IsOwn(name)))
             disk.Delete(name);
+        if (check is not null && FindSavedHeight() is { } saved && _setup.Store.Snapshots.All.All(snapshot => snapshot.Height != saved))
+            CheckOnCopy(saved, check);
         _entries.Load = Load;
-        // A replay gives up the database only if a snapshot or the blocks since genesis can replace it.
-        var isRestored = replays && !_isSuspect && this.RestoreNewest(_setup.Store.Snapshots, committed);
-        if (!isRestored && (_isSuspect || (replays && _setup.Store.OldestHeight <= Height.Genesis.Next) || !TryResume()))
-        {
-            DeleteLive();
-            if (_setup.IsOnDisk)
-                AddDatabase();
-            this.RestoreNewest(_setup.Store.Snapshots, committed);
-        }
+        if (!TryResume(Resume))
+            StartFromSnapshot(committed);
         else if (_live is null)
-        {
             DeleteLive();
-        }
 
         _feed?.Load(resumed: _completed?.Id);
         if (_isSuspect)
@@ -249,7 +245,8 @@ internal sealed class StoredState : IStateBackend
 
     /// <summary>Whether this class created the name. An operator's copies and <c>lost+found</c> are left alone.</summary>
     private static bool IsOwn(string name) => name.Split('.') is [var stem, .. var endings]
-        && (stem is Live or Next or SavedFeed.Name || stem.StartsWith("whole-", StringComparison.Ordinal) || Checkpoints.IsOwn(stem))
+        && (stem is Live or Next or Scratch or SavedFeed.Name || stem.StartsWith("whole-", StringComparison.Ordinal)
+            || Checkpoints.IsOwn(stem))
         && Array.TrueForAll(endings, ending => ending == "tmp" || RocksDisk.MarksDeletion($".{ending}"));
 
     /// <summary>Restores a snapshot; false if it holds a page index and its entries are absent or damaged.</summary>
@@ -287,26 +284,69 @@ internal sealed class StoredState : IStateBackend
         return bytes <= MaxSavedBytes && replay >= DatabaseWeight + (bytes / SavedBytesPerReplayedByte);
     }
 
-    private bool TryResume()
+    private void StartFromSnapshot(Height highest)
     {
-        if (!_setup.Disk.Has(Live))
+        DeleteLive();
+        if (_setup.IsOnDisk)
+            AddDatabase();
+        this.RestoreNewest(_setup.Store.Snapshots, highest);
+    }
+
+    /// <summary>Leaves the state initial again.</summary>
+    private void CheckOnCopy(Height saved, Action<Height> check)
+    {
+        var initial = new ArrayBufferWriter<byte>();
+        _setup.State.Snapshot(initial);
+        (_liveName, _entries.Load) = (Scratch, Load);
+        try
+        {
+            StartFromSnapshot(saved);
+            check(saved);
+        }
+        finally
+        {
+            DeleteLive();
+            (_liveName, _entries.Load, _completed) = (Live, null, null);
+        }
+
+        _setup.State.Restore(initial.WrittenSpan, _setup.Chain);
+    }
+
+    private Height? FindSavedHeight()
+    {
+        Height? saved = null;
+        TryResume((_, last) =>
+        {
+            saved = last.Height;
+            return false;
+        });
+        return saved;
+    }
+
+    private bool Resume(IEntryDatabase database, Block last)
+    {
+        var keepsDatabase = _setup.IsOnDisk || _setup.State.LimitsIn(last.Epoch).PagedCheckpoints;
+        _entries.Stored = keepsDatabase ? Use(database, CopyOf(database)) : CopyOf(database)!;
+        _completed = last;
+        var checkpoint = _setup.Store.Snapshots.All.LastOrDefault(snapshot => snapshot.Height <= last.Height);
+        _changedKeys.Resume(database.Notes, checkpoint?.Height ?? last.Height, last);
+        _setup.Runtime.Reached(RarePath.StateResumed);
+        return true;
+    }
+
+    /// <summary>Offers the saved state, if it is usable, and returns whether that was accepted.</summary>
+    private bool TryResume(Func<IEntryDatabase, Block, bool> accept)
+    {
+        if (_isSuspect || !_setup.Disk.Has(Live))
             return false;
         IEntryDatabase? database = null;
         try
         {
             database = _setup.Disk.Open(Live);
-            return _setup.State.TryResume(database.ReadProgress(), _setup.Chain, last =>
-            {
-                if (_setup.Store.FindCommitted(last.Height)?.Id != last.Id)
-                    return false;
-                var keepsDatabase = _setup.IsOnDisk || _setup.State.LimitsIn(last.Epoch).PagedCheckpoints;
-                _entries.Stored = keepsDatabase ? Use(database, CopyOf(database)) : CopyOf(database)!;
-                _completed = last;
-                var checkpoint = _setup.Store.Snapshots.All.LastOrDefault(snapshot => snapshot.Height <= last.Height);
-                _changedKeys.Resume(database.Notes, checkpoint?.Height ?? last.Height, last);
-                _setup.Runtime.Reached(RarePath.StateResumed);
-                return true;
-            });
+            return _setup.State.TryResume(
+                database.ReadProgress(),
+                _setup.Chain,
+                last => _setup.Store.FindCommitted(last.Height)?.Id == last.Id && accept(database, last));
         }
         catch (StoreException exception) when (exception.IsDamagedState)
         {
@@ -385,8 +425,8 @@ internal sealed class StoredState : IStateBackend
     private IStoredEntries Install(MemoryEntries? copy)
     {
         DeleteLive();
-        _setup.Disk.Rename(Next, Live);
-        return Use(_setup.Disk.Open(Live), copy);
+        _setup.Disk.Rename(Next, _liveName);
+        return Use(_setup.Disk.Open(_liveName), copy);
     }
 
     private IStoredEntries Use(IEntryDatabase database, MemoryEntries? copy)
@@ -401,7 +441,7 @@ internal sealed class StoredState : IStateBackend
         _readAhead?.Use(null);
         _live?.Database.Dispose();
         _live = null;
-        _setup.Disk.Delete(Live);
+        _setup.Disk.Delete(_liveName);
     }
 
     private MemoryEntries? CopyOf(IEntryDatabase database)

@@ -11,6 +11,8 @@ internal sealed class ChangeWriter(Declarations declarations, MachineState state
     /// <summary>Called before each commit with its number in the feed or 0, its cause, its call and its response.</summary>
     public Action<long, ChangeCause, ReadOnlySpan<byte>, ReadOnlySpan<byte>>? Committing { get; set; }
 
+    public StoredContract Contract { get; } = new(declarations, state);
+
     public void CommitChange(ChangeCause cause, ReadOnlySpan<byte> call, ReadOnlySpan<byte> answer)
     {
         if (state.Clock.Phase == VersionPhase.Indexing)
@@ -44,5 +46,6 @@ internal sealed class ChangeWriter(Declarations declarations, MachineState state
         _checksum = state.Tables.AppendChanges(_checksum);
         state.Tables.Commit(state.Tracker is { } tracker ? tracker.PayerOf : null);
         state.Room.AddWrites();
+        Contract.NoteWrites();
     }
 }

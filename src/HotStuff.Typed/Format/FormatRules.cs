@@ -26,6 +26,9 @@ internal class FormatRules(MachineState state, StoredResponses responses)
     /// <summary>See <see cref="IRowTracker"/>.</summary>
     public virtual bool TracksRows => true;
 
+    /// <summary>See <see cref="StoredContract"/>.</summary>
+    public virtual bool StoresContract => true;
+
     /// <summary>See <see cref="BlockRoom"/>. A chain in memory has no host that would add the further blocks.</summary>
     public virtual bool BoundsBlocks => state.Context.BeginsVersionsInSteps;
 

@@ -85,11 +85,14 @@ internal static class RecordTypes
 
     public static bool IsUnordered(Type type) => Unordered.Contains(KindOf(type));
 
-    public static string NameOf(Type type) =>
-        Nullable.GetUnderlyingType(type) is { } inner ? $"{NameOf(inner)}?"
-        : type.IsArray ? $"{NameOf(type.GetElementType()!)}[]"
-        : type.IsGenericType ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(NameOf))}>"
-        : type.Name;
+    public static string NameOf(Type type) => NameOf(type, _ => null);
+
+    /// <summary>Uses the other name of each type that has one.</summary>
+    public static string NameOf(Type type, Func<Type, string?> other) => other(type)
+        ?? (Nullable.GetUnderlyingType(type) is { } inner ? $"{NameOf(inner, other)}?"
+        : type.IsArray ? $"{NameOf(type.GetElementType()!, other)}[]"
+        : type.IsGenericType ? $"{type.Name.Split('`')[0]}<{string.Join(", ", type.GenericTypeArguments.Select(of => NameOf(of, other)))}>"
+        : type.Name);
 
     public static string? FirstText(this IEnumerable<string?> texts) => texts.OfType<string>().FirstOrDefault();
 

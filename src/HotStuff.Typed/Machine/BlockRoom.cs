@@ -57,6 +57,7 @@ internal sealed class BlockRoom(MachineState state)
         if (IsFull && state.Caller is { } grant)
             state.Store.Put(KeyOf(grant), [.. OwnKeys.BytesOf(state.Clock.BlockHeight), .. OwnKeys.BytesOf(ShareUsedBy(grant) + bytes)]);
         state.Clock.BlockBytes += bytes;
+        state.Store.WrittenBytes += bytes;
     }
 
     private static byte[] KeyOf(ClientGrant grant) => [0, (byte)OwnEntry.BlockShare, .. grant.OwnerBytes.Span];

@@ -7,6 +7,7 @@ internal enum OwnEntry : byte
 {
     BlockShare = (byte)'b',
     Clock = (byte)'c',
+    Contract = (byte)'d',
     Expiry = (byte)'e',
     UnmigratedRow = (byte)'f',
     UnnamedResponse = (byte)'g',

@@ -4,4 +4,6 @@ namespace HotStuff.Typed;
 internal class Format5Rules(MachineState state, StoredResponses responses) : FormatRules(state, responses)
 {
     public override bool TracksRows => false;
+
+    public override bool StoresContract => false;
 }

@@ -16,8 +16,7 @@ internal abstract class KeyFormat
 {
     private const int MaxDepth = 4;
 
-    /// <summary>The format's name in a contract file.</summary>
-    public abstract string Name { get; }
+    public string Name => Describe(type => type.Name);
 
     /// <summary>The enum types in a key. Keys store their numeric values.</summary>
     public virtual IEnumerable<Type> Enums => [];
@@ -39,6 +38,9 @@ internal abstract class KeyFormat
             $"{RecordTypes.NameOf(type)} cannot be a table's key; allowed: string, Guid, bool, integers up to long, enums, DateOnly, "
             + "DateTimeOffset, and tuples and records of these"),
     };
+
+    /// <summary>The format's name in a contract.</summary>
+    public abstract string Describe(Func<Type, string> nameOf);
 
     public abstract void Write(object key, IBufferWriter<byte> bytes);
 
@@ -80,9 +82,9 @@ internal abstract class KeyFormat
     /// <summary>8 bytes, big-endian, with the sign bit inverted.</summary>
     private sealed class Number(Type type, Func<object, long> toNumber, Func<long, object> toKey) : KeyFormat
     {
-        public override string Name => type.Name;
-
         public override IEnumerable<Type> Enums => type.IsEnum ? [type] : [];
+
+        public override string Describe(Func<Type, string> nameOf) => nameOf(type);
 
         public override void Write(object key, IBufferWriter<byte> bytes)
         {
@@ -128,7 +130,7 @@ internal abstract class KeyFormat
 
     private sealed class Identifier : KeyFormat
     {
-        public override string Name => nameof(Guid);
+        public override string Describe(Func<Type, string> nameOf) => nameof(Guid);
 
         public override void Write(object key, IBufferWriter<byte> bytes)
         {
@@ -156,7 +158,7 @@ internal abstract class KeyFormat
         // Strict, because replacing invalid surrogates would map two strings to the same key.
         private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
-        public override string Name => nameof(String);
+        public override string Describe(Func<Type, string> nameOf) => nameof(String);
 
         public override void Write(object key, IBufferWriter<byte> bytes)
         {
@@ -191,8 +193,6 @@ internal abstract class KeyFormat
         // A tuple keeps all parts from the eighth on in a nested tuple.
         private const int TupleRest = 7;
 
-        public override string Name => $"({string.Join(", ", parts.Zip(constructor.GetParameters(), Describe))})";
-
         public override IEnumerable<Type> Enums => parts.SelectMany(part => part.Format.Enums);
 
         public static Composite? TryCreate(Type type, int depth)
@@ -216,6 +216,9 @@ internal abstract class KeyFormat
                     constructor,
                     [.. parameters.Select((one, i) => new Part(one.ParameterType, Of(one.ParameterType, depth + 1), getters[i]!))]);
         }
+
+        public override string Describe(Func<Type, string> nameOf) =>
+            $"({string.Join(", ", parts.Zip(constructor.GetParameters(), (part, one) => $"{one.Name}: {part.Format.Describe(nameOf)}"))})";
 
         public override void Write(object key, IBufferWriter<byte> bytes)
         {
@@ -298,8 +301,6 @@ internal abstract class KeyFormat
             string NameOf(ParameterInfo part) =>
                 constructor.DeclaringType!.GetProperty(part.Name!)?.GetCustomAttribute<JsonPropertyNameAttribute>()?.Name ?? part.Name!;
         }
-
-        private static string Describe(Part part, ParameterInfo parameter) => $"{parameter.Name}: {part.Format.Name}";
 
         public sealed record Part(Type Type, KeyFormat Format, Func<object, object?> Get);
     }

@@ -14,6 +14,7 @@ internal sealed class VersionStarter(
     /// <summary>Does the block's share of the work, and returns the size of its writes.</summary>
     public long Step()
     {
+        changes.Contract.NoteFormat();
         if (HasBegun)
             return 0;
         state.Store.Ledger?.ChargeNobody();

@@ -57,7 +57,7 @@ internal sealed class StateReplica(IStateDisk disk, ProtocolLimits limits) : IDi
             BatchCommands = BatchCommands,
             HasPeers = HasPeers,
         });
-        Stored.Start(Store.CommittedHeight, replays: false);
+        Stored.Start(Store.CommittedHeight);
         for (Replayed = 0; State.Height < Store.CommittedHeight; Replayed++)
             Execute(Store.FindCommitted(State.Height.Next)!, takesSnapshot: false);
     }

@@ -226,7 +226,7 @@ public sealed class StoredStateTests : IDisposable
         using var store = new MemoryStore(Chains.Chain);
         using var stored = new StoredState(
             new(new ReplicatedState(new KeyValueStore(), Formats.Default.Limits), Chains.Chain, store, disk, IsOnDisk: true));
-        stored.Start(Height.Genesis, replays: false);
+        stored.Start(Height.Genesis);
         byte[][] commands =
         [
             KeyValueCommand.Get("a"u8), KeyValueCommand.Delete("b"u8), KeyValueCommand.Increment("c"u8, 1),
@@ -246,7 +246,7 @@ public sealed class StoredStateTests : IDisposable
         using var store = new MemoryStore(Chains.Chain);
         using var stored = new StoredState(
             new(new ReplicatedState(new KeyValueStore(), Formats.Default.Limits), Chains.Chain, store, disk, IsOnDisk: true));
-        stored.Start(Height.Genesis, replays: false);
+        stored.Start(Height.Genesis);
         List<Block> blocks = [Chains.GenesisBlock];
         for (var i = 0; i < 10; i++)
             blocks.Add(StateReplica.Child(blocks[^1], KeyValueCommand.Get("a"u8)));

@@ -56,13 +56,15 @@ public sealed class SeedTests(ITestOutputHelper output)
         Assert.All(Enumerable.Range(1, 15), seed => Assert.Null(NodeWorld.Run(seed, spec).Violation));
     }
 
-    [Fact]
+    [Theory]
     [Trait("Run", "long")]
-    public void Seeds_restart_a_replica_with_a_changed_rule_which_stops_it()
+    [InlineData("rules")]
+    [InlineData("contracts")]
+    public void Seeds_restart_a_replica_with_a_changed_program_which_stops_it(string changed)
     {
         var runs = Enumerable.Range(1, 100).Select(seed => NodeWorld.Run(seed, new NodeSpec { Faults = ["restart"] }));
 
-        Assert.Null(runs.First(run => run.Violation is not null || run.Counts.ContainsKey("errors of changed rules")).Violation);
+        Assert.Null(runs.First(run => run.Violation is not null || run.Counts.ContainsKey($"errors of changed {changed}")).Violation);
     }
 
     [Fact]

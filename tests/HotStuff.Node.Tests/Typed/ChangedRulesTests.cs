@@ -91,6 +91,7 @@ public sealed class ChangedRulesTests : IDisposable
         {
             await cluster.KillAsync(replica);
             Directory.Delete(Path.Combine(cluster.DataDirectoryOf(replica), "checksums"), recursive: true);
+            Directory.Delete(Path.Combine(cluster.DataDirectoryOf(replica), "state", "live"), recursive: true);
         }
 
         foreach (var replica in all)

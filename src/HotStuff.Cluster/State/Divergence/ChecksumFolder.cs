@@ -23,7 +23,7 @@ internal sealed class ChecksumFolder(string parent) : IChecksumDisk
         set => DurableFile.Create(BuildFile, Encoding.UTF8.GetBytes(value ?? ""), overwrite: true);
     }
 
-    // Beside the folder, so that a repaired program replays its blocks although the operator has deleted the checksums.
+    // Beside the folder, so that the contract stays if the operator deletes the checksums.
     private string BuildFile => Path.GetFullPath(Path.Combine(parent, "build"));
 
     public ChecksumPage Read(long number)

@@ -13,7 +13,7 @@ internal interface IChecksumDisk : IChecksumSource, IDisposable
     /// <summary>The place, for messages.</summary>
     string Name { get; }
 
-    /// <summary>The <see cref="ProgramBuild"/> that last completed a start; null if none has.</summary>
+    /// <summary>The <see cref="ProgramBuild"/> that last completed a start, and its contract from the second line on.</summary>
     string? Build { get; set; }
 
     /// <summary>The write survives a crash of the process, and with <paramref name="flushes"/> also a power loss.</summary>

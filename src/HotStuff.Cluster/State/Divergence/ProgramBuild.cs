@@ -11,12 +11,32 @@ namespace HotStuff.Cluster;
 /// </remarks>
 internal static class ProgramBuild
 {
-    public static string Of(IStateMachine machine)
+    // A library's headers have a hash of its content, or the time of its compilation. The file's own time changes with each copy.
+    private const int HeaderBytes = 1024;
+
+    public static string Of(IStateMachine machine) => Of(machine, AppContext.BaseDirectory);
+
+    public static string Of(IStateMachine machine, string directory)
     {
-        var libraries = new DirectoryInfo(AppContext.BaseDirectory).EnumerateFiles("*.dll", new EnumerationOptions())
-            .Select(file => $"{file.Name} {file.Length} {file.LastWriteTimeUtc.Ticks}").Order(StringComparer.Ordinal);
+        var libraries = new DirectoryInfo(directory).EnumerateFiles("*.dll", new EnumerationOptions())
+            .Select(file => $"{file.Name} {file.Length} {HeaderOf(file)}").Order(StringComparer.Ordinal);
         var type = machine.GetType();
         string[] parts = [$"{type.FullName} {type.Module.ModuleVersionId} {Environment.Version}", .. libraries];
         return Convert.ToHexStringLower(Digest.Of(Encoding.UTF8.GetBytes(string.Join('\n', parts))).ToArray());
+    }
+
+    private static uint HeaderOf(FileInfo library)
+    {
+        try
+        {
+            using var file = File.OpenHandle(library.FullName, share: FileShare.ReadWrite | FileShare.Delete);
+            Span<byte> header = stackalloc byte[HeaderBytes];
+            return Checksum.Append(0, header[..RandomAccess.Read(file, header, fileOffset: 0)]);
+        }
+        catch (Exception problem) when (FileErrors.Is(problem))
+        {
+            // The program cannot load it either.
+            return 0;
+        }
     }
 }

@@ -32,8 +32,11 @@ internal sealed class StoredChecksums(IChecksumDisk disk, IBlockStore blocks) : 
         throw new StoreException(
             $"block {block.Height.Number} has other results or rows than when it was first executed, so this program would change what "
             + "clients were told. Start the previous program, and put the change under a new version of the rules (hotstuff rehearse "
-            + $"finds the command). To accept the new results instead, delete {disk.Name} ({Manual})");
+            + $"finds the command). To accept the new results instead, delete {disk.Name}, and state/live beside it ({Manual})");
     }
+
+    /// <summary>Whether <see cref="Check"/> would compare the block's outcome. An empty block has none.</summary>
+    public bool Has(Block block) => block.IsEmpty || Use(() => PageOf(block).OutcomeOf(block) is not null);
 
     /// <summary>Gives up the checksums of a state that is wrong since a height, and stores none until <see cref="Resume"/>.</summary>
     /// <remarks>Otherwise they would stop the replay that repairs the state.</remarks>
@@ -90,19 +93,22 @@ internal sealed class StoredChecksums(IChecksumDisk disk, IBlockStore blocks) : 
     {
         if (_withdrawnFrom is not null)
             return outcome;
-        var number = ChecksumPage.NumberOf(block.Height);
-        if (_current?.Number != number)
-        {
-            disk.DeleteBelow(ChecksumPage.NumberOf(blocks.OldestHeight));
-            _current = disk.Read(number);
-        }
-
-        if (_current.OutcomeOf(block) is { } stored)
+        var page = PageOf(block);
+        if (page.OutcomeOf(block) is { } stored)
             return stored;
-        var slot = _current.Put(block.Height, new StoredChecksum(StoredChecksum.KeyOf(block), outcome));
-        disk.Write(number, ChecksumPage.OffsetOf(block.Height), slot, flushes: false);
+        var slot = page.Put(block.Height, new StoredChecksum(StoredChecksum.KeyOf(block), outcome));
+        disk.Write(page.Number, ChecksumPage.OffsetOf(block.Height), slot, flushes: false);
         NoteUnarchived(block.Height);
         return outcome;
+    }
+
+    private ChecksumPage PageOf(Block block)
+    {
+        var number = ChecksumPage.NumberOf(block.Height);
+        if (_current?.Number == number)
+            return _current;
+        disk.DeleteBelow(ChecksumPage.NumberOf(blocks.OldestHeight));
+        return _current = disk.Read(number);
     }
 
     private IEnumerable<ChecksumPage> PagesFrom(Height first) =>

@@ -63,7 +63,12 @@ internal sealed class ExecutorActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        _recovery.Start(_committed);
+        if (!_recovery.TryStart(_committed))
+        {
+            Context.Stop(Self);
+            return;
+        }
+
         // The replayed commands were counted before the restart.
         ExecutionObserver.Attach(_setup);
         _setup.Publish();

@@ -52,6 +52,9 @@ internal sealed record ExecutorSetup
 
     public required TimeProvider Time { get; init; }
 
+    /// <summary>Whether the node has begun to stop.</summary>
+    public Func<bool> IsStopping { get; init; } = () => false;
+
     /// <summary>Tells other threads what they need to know of the current state.</summary>
     public void Publish()
     {

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using HotStuff.Consensus;
+using HotStuff.StateMachine;
 using HotStuff.Storage;
 using HotStuff.Sync;
 
@@ -15,6 +16,8 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     /// <summary>Retry interval for requesting a snapshot. A retry does not start a second fetch while one is running.</summary>
     public static readonly TimeSpan Repetition = TimeSpan.FromSeconds(2);
 
+    private readonly BlockReplay _replay = new(setup, log);
+
     // The checkpoint that has shown the state to be wrong. From an earlier one, the replica would diverge again.
     private Height _needed;
 
@@ -22,17 +25,27 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     public bool IsMissing { get => setup.Height.IsStateMissing; private set => setup.Height.IsStateMissing = value; }
 
     /// <summary>Restores the state at start-up from its database or the newest snapshot, then replays the blocks up to a height.</summary>
+    /// <returns>False if the node has begun to stop, so that the state may be incomplete.</returns>
     /// <exception cref="StoreException">The state is missing and there are no peers, or the replay differs.</exception>
-    public void Start(Height committed)
+    /// <exception cref="ContractException">This program would misread the state.</exception>
+    public bool TryStart(Height committed)
     {
-        var stored = setup.Checksums.Stored;
+        var (stored, started) = (setup.Checksums.Stored, setup.Time.GetTimestamp());
+        var isNewBuild = stored?.Build?.Split('\n', 2)[0] != setup.Build;
+        if (isNewBuild)
+            RequireContract(stored, committed);
         // A new build would otherwise be checked only by the replay after some later crash, when the old one may be gone.
         if (setup.Unnamed is null)
-            setup.Backend.Start(committed, replays: stored?.Build is { } previous && previous != setup.Build);
-        if (!TryReplay(committed))
+            setup.Backend.Start(committed, isNewBuild && stored is not null ? saved => _replay.Check(saved, stored, started) : null);
+        var isComplete = _replay.TryRun(committed);
+        if (setup.IsStopping())
+            return false;
+        if (!isComplete)
             MarkMissing();
-        stored?.Build = setup.Build;
+        if (isNewBuild)
+            stored?.Build = $"{setup.Build}\n{setup.State.Stored?.DescribeContract()}";
         setup.Unnamed?.Conclude(setup.Backend, stored, log);
+        return true;
     }
 
     /// <summary>Restores the state from a fetched snapshot.</summary>
@@ -52,7 +65,7 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
         if (setup.Store.FindCommitted(root.Height) is { } own && own.Id != root.Id)
             sync.Tell(new SyncInput.SnapshotRejected(root.Id));
         else
-            IsMissing = !(TryRestore(root) && TryReplay(setup.Store.CommittedHeight));
+            IsMissing = !(TryRestore(root) && _replay.TryRun(setup.Store.CommittedHeight));
     }
 
     /// <summary>Gives up a state that differs from a certified checkpoint.</summary>
@@ -65,26 +78,14 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     /// <summary>Requests a snapshot from peers; the reply is <see cref="ReplicaEvent.CheckpointFetched"/>.</summary>
     public void RequestSnapshot(IActorRef sync) => sync.Tell(new SyncActor.FetchState(_needed));
 
-    private bool TryReplay(Height committed)
+    /// <summary>Unlike the state's own contract, that of the last build covers every typed format, and a replay from block 1.</summary>
+    private void RequireContract(StoredChecksums? stored, Height committed)
     {
-        var restored = setup.State.Height;
-        while (setup.State.Height < committed)
+        if (stored?.Build is { } previous && committed > Height.Genesis && setup.Store.FindCommitted(committed) is { } last
+            && setup.State.Stored?.WhyMisread(previous, setup.State.VersionIn(last.Epoch)) is { } problem)
         {
-            if (setup.Store.FindCommitted(setup.State.Height.Next) is not { } next)
-                return false;
-            setup.Execute(next, took: null);
-            if (setup.State.IsSnapshotDue)
-                setup.State.MarkSnapshot();
-            setup.Backend.AfterBlock(next);
+            throw new ContractException($"{problem}. If the previous program was the wrong one, delete the data directory's file 'build'");
         }
-
-        if (committed > Height.Genesis)
-        {
-            var executed = setup.State.Height.Number - restored.Number;
-            log.Info("restored the state at height {0} and executed {1} blocks again", restored.Number, executed);
-        }
-
-        return true;
     }
 
     private void MarkMissing()
@@ -106,8 +107,18 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     private bool TryRestore(Block root)
     {
         var fetched = setup.Store.Snapshots.All.FirstOrDefault(snapshot => snapshot.Manifest.Block == root.Id);
-        if (fetched is null || !setup.Backend.TryRestore(fetched.Manifest))
-            return false;
+        try
+        {
+            if (fetched is null || !setup.Backend.TryRestore(fetched.Manifest))
+                return false;
+        }
+        catch (ContractException)
+        {
+            // The chain has shown this build to be wrong, so the next one need not be like it.
+            setup.Checksums.Stored?.Build = null;
+            throw;
+        }
+
         _needed = Height.Genesis;
         setup.Checksums.Reset();
         return true;

@@ -1,5 +1,6 @@
 using HotStuff.Cluster;
 using HotStuff.StateMachine;
+using HotStuff.Typed;
 
 namespace HotStuff.NodeSimulation;
 
@@ -7,9 +8,14 @@ namespace HotStuff.NodeSimulation;
 /// A build whose rule was changed without a new version. It runs for one start of a replica, which must stop, unless it replays no
 /// command that the change reaches. A replica that served a changed row would diverge, which no seed excuses.
 /// </summary>
-/// <remarks>Only commands that the replica has executed before are changed, because a later one would rightly make it diverge.</remarks>
-internal sealed class ChangedRules(NodeWorld world, Drive drive, DateTimeOffset before)
+/// <remarks>
+/// Only commands that the replica has executed before are changed, because a later one would rightly make it diverge. After a checkpoint,
+/// the build may instead have another index, which no replay would fill.
+/// </remarks>
+internal sealed class ChangedRules(NodeWorld world, Drive drive, DateTimeOffset before, bool addsIndex)
 {
+    private static readonly TableIndex<long, Ledger.Posting> ByAmount = new("by-amount", posting => posting.Amount);
+
     /// <summary>Kills or stops a replica, whose supervisor then starts the changed build.</summary>
     public static void Restart(NodeWorld world, SimulatedNode node, bool kills)
     {
@@ -21,7 +27,7 @@ internal sealed class ChangedRules(NodeWorld world, Drive drive, DateTimeOffset 
             {
                 world.Note($"{node.Id} gets a build with changed rules");
                 world.Count("starts with changed rules");
-                node.NextBuild = new ChangedRules(world, drive, time);
+                node.NextBuild = new ChangedRules(world, drive, time, status.Checkpoint > Height.Genesis && status.Executed.Number % 2 == 0);
             }
 
             if (kills)
@@ -31,20 +37,23 @@ internal sealed class ChangedRules(NodeWorld world, Drive drive, DateTimeOffset 
         });
     }
 
-    /// <summary>Changes a new state machine. False if the replica has got another disk meanwhile, without its checksums.</summary>
-    public bool TryInstall(IStateMachine machine, Drive current)
+    /// <summary>Changes a new state machine. Null if the replica has got another disk meanwhile, without its checksums.</summary>
+    public IStateMachine? TryInstall(IStateMachine machine, Drive current)
     {
-        if (current == drive)
-            ((Ledger)machine).ChangeRulesBefore(before);
-        return current == drive;
+        if (current != drive)
+            return null;
+        if (addsIndex)
+            return machine is LedgerVersion2 ? new LedgerVersion2(ByAmount) : new Ledger(ByAmount);
+        ((Ledger)machine).ChangeRulesBefore(before);
+        return machine;
     }
 
     /// <summary>Whether an error is the stop that this build must cause.</summary>
     public bool Explains(string error)
     {
-        var isStop = error.Contains(StoredChecksums.Manual, StringComparison.Ordinal);
+        var isStop = error.Contains(addsIndex ? "index by-amount of postings" : StoredChecksums.Manual, StringComparison.Ordinal);
         if (isStop)
-            world.Count("errors of changed rules");
+            world.Count(addsIndex ? "errors of changed contracts" : "errors of changed rules");
         return isStop;
     }
 }

@@ -163,7 +163,8 @@ internal sealed class SimulatedNode(NodeWorld world, Machine machine, ReplicaSig
             Accused = Accusing + (evidence => world.Chain.Accused(this, evidence)),
         };
         var stateMachine = world.Workload.CreateMachine(Version);
-        (_changedRules, NextBuild) = (NextBuild?.TryInstall(stateMachine, Drive) == true ? NextBuild : null, null);
+        var changed = NextBuild?.TryInstall(stateMachine, Drive);
+        (stateMachine, _changedRules, NextBuild) = (changed ?? stateMachine, changed is null ? null : NextBuild, null);
         var environment = new SimulatedEnvironment(process, Drive, store)
         {
             HasChangedRules = _changedRules is not null,

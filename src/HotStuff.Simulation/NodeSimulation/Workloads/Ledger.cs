@@ -219,7 +219,7 @@ internal class Ledger(params TableIndex<Ledger.Posting>[] laterIndexes) : TypedS
 }
 
 /// <summary>The next release of the ledger, with version 2 of the rules.</summary>
-internal sealed class LedgerVersion2() : Ledger(ByRequest)
+internal sealed class LedgerVersion2(params TableIndex<Ledger.Posting>[] laterIndexes) : Ledger([ByRequest, .. laterIndexes])
 {
     private static readonly TableIndex<long, Posting> ByRequest = new("by-request", posting => posting.Id, since: 2);
 
