@@ -27,7 +27,7 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
     /// <summary>The time of the last block; null before the first.</summary>
     public DateTimeOffset? Time => Height == 0 ? null : _time;
 
-    public int Version { get; set; } = 1;
+    public int Version { get; set; } = machine.LatestVersion;
 
     /// <summary>The owners that have a name, or have replaced their keys.</summary>
     public OwnerList Owners { get; private set; } = OwnerList.Empty;

@@ -46,24 +46,24 @@ public sealed class InMemoryClient : IHotStuffClient
     }
 
     /// <summary>
-    /// The state machine version for the next commands, initially 1. Raising it simulates an upgrade that operators make with an epoch
-    /// change.
+    /// The state machine version for the next commands, initially the latest, as on a new chain. To test an upgrade, set an earlier one
+    /// before the first command, and raise it later.
     /// </summary>
-    /// <exception cref="ArgumentOutOfRangeException">The value is lower than before, or above the state machine's latest.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">There is no such version, or a command has run and the value is lower.</exception>
     public int Version
     {
         get => _chain.Version;
         set
         {
-            ArgumentOutOfRangeException.ThrowIfLessThan(value, _chain.Version);
+            ArgumentOutOfRangeException.ThrowIfLessThan(value, _chain.Height == 0 ? 1 : _chain.Version);
             ArgumentOutOfRangeException.ThrowIfGreaterThan(value, _chain.Machine.LatestVersion);
             _chain.Version = value;
         }
     }
 
     /// <summary>
-    /// The <see cref="ProtocolLimits.TypedFormat"/> for the next commands, initially that of the limits if it is above 1, and otherwise
-    /// the latest. Set it to 1 before the first command to test a chain of that format, and raise it to simulate the migration.
+    /// The <see cref="ProtocolLimits.TypedFormat"/> for the next commands, initially that of the limits, which is the latest by default.
+    /// To test an older chain, set its format before the first command, and raise it later to simulate the move.
     /// </summary>
     /// <exception cref="ArgumentOutOfRangeException">There is no such format.</exception>
     public int TypedFormat

@@ -27,6 +27,6 @@ public static class WebTestExtensions
     {
         var machine = services.GetService<ReplicaService>()?.StateMachine()
             ?? throw new TestKitException("this host has no state machine: pass a client to UseTestChain, such as an InMemoryClient");
-        return new InMemoryClient(machine) { Version = machine.LatestVersion }.As("developer", name: "service");
+        return new InMemoryClient(machine).As("developer", name: "service");
     }
 }

@@ -128,7 +128,7 @@ public sealed class EpochReviewTests
     [Fact]
     public void Raising_the_typed_format_is_a_warning() => Assert.Contains(
         EpochReview.Changes(Current with { Limits = Current.Limits with { TypedFormat = 1 } }, Next),
-        line => line.StartsWith("warning: ", StringComparison.Ordinal) && line.Contains("typed format 6 cannot be undone", StringComparison.Ordinal));
+        line => line.StartsWith("warning: ", StringComparison.Ordinal) && line.Contains($"typed format {Latest.Format} cannot be undone", StringComparison.Ordinal));
 
     [Theory]
     [InlineData("a\u001b[2K", "a\\u001b\\u005b2K")]

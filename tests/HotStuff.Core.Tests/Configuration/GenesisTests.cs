@@ -61,7 +61,7 @@ public sealed class GenesisTests : IDisposable
         Assert.Throws<ConfigurationProblemException>(() => With(1000));
         Assert.Throws<ConfigurationProblemException>(() => With(1L << 40, format: 2));
 
-        Genesis With(long? quota, int format = 3) => Genesis.Create(
+        Genesis With(long? quota, int format = Latest.Format) => Genesis.Create(
             _genesis.Chain, _genesis.Protocol, _genesis.Leaders, _genesis.Signatures,
             _genesis.Limits with { StorageQuota = quota, TypedFormat = format, MaxResultBytes = 1 << 30 }, _genesis.Validators, _genesis.Commitments);
     }
@@ -70,6 +70,7 @@ public sealed class GenesisTests : IDisposable
     public void A_history_quota_is_part_of_the_chain_id_and_needs_authorities_and_typed_format_4()
     {
         var limits = ChainOptions.Default.Limits with { Authorities = new([_genesis.Validators[0].IdentityKey]), HistoryQuota = 1L << 50 };
+        Assert.Equal(Latest.Format, limits.TypedFormat);
         With(limits).Save(FilePath);
 
         Assert.Equal(1L << 50, Genesis.Load(FilePath).Limits.HistoryQuota);
@@ -92,7 +93,7 @@ public sealed class GenesisTests : IDisposable
         Assert.Throws<ConfigurationProblemException>(() => With(1000));
         Assert.Throws<ConfigurationProblemException>(() => With(1L << 40, format: 2));
 
-        Genesis With(long? quota, int format = 3) => Genesis.Create(
+        Genesis With(long? quota, int format = Latest.Format) => Genesis.Create(
             _genesis.Chain, _genesis.Protocol, _genesis.Leaders, _genesis.Signatures,
             _genesis.Limits with { ResponseQuota = quota, TypedFormat = format, MaxResultBytes = 1 << 30 }, _genesis.Validators, _genesis.Commitments);
     }

@@ -37,7 +37,9 @@ public class BlockTimeTests
     [InlineData(2, 60, 130_000, true)]
     [InlineData(2, 60, 130_001, false)]
     [InlineData(1, 10, 86_400_000, true)]
-    public void In_typed_format_2_commands_get_no_vote_if_their_block_is_older_than_the_tolerance_and_two_longest_views(
+    [InlineData(Latest.Format, 10, 30_000, true)]
+    [InlineData(Latest.Format, 10, 30_001, false)]
+    public void From_typed_format_2_commands_get_no_vote_if_their_block_is_older_than_the_tolerance_and_two_longest_views(
         int format, int maxTimeoutSeconds, int ageMs, bool getsVote)
     {
         var options = DefaultOptions with

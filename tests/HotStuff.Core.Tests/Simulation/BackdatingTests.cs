@@ -17,7 +17,7 @@ public sealed class BackdatingTests
         TimeSpan LargestLag(int format) => Enumerable.Range(0, 4).Max(liar => LagWithBackdatingReplica(protocol, format, liar));
 
         Assert.InRange(LargestLag(format: 1), Idle - SimulatedReplica.MaxAhead, TimeSpan.MaxValue);
-        Assert.InRange(LargestLag(format: 2), TimeSpan.MinValue, TimeSpan.FromSeconds(1));
+        Assert.InRange(LargestLag(Latest.Format), TimeSpan.MinValue, TimeSpan.FromSeconds(1));
     }
 
     [VariantTheory]
@@ -26,7 +26,7 @@ public sealed class BackdatingTests
     {
         for (var delays = 0; delays < 5; delays++)
         {
-            var cluster = Started(protocol, format: 2);
+            var cluster = Started(protocol);
             Assert.True(Executes(cluster, 1, Patience));
             cluster.Run(TimeSpan.FromSeconds(1));
             // Without this replica, every quorum includes those that voted for the old block.
@@ -47,7 +47,7 @@ public sealed class BackdatingTests
     [InlineData("basic")]
     public void The_voters_of_a_block_whose_QC_is_withheld_report_it_until_a_later_block_is_committed(string protocol)
     {
-        var cluster = Started(protocol, format: 2);
+        var cluster = Started(protocol);
         Assert.True(Executes(cluster, 1, Patience));
         cluster.Run(Patience);
         var liar = cluster.Replicas[0].Status.Leader;
@@ -88,7 +88,7 @@ public sealed class BackdatingTests
         return submitted - times.Min();
     }
 
-    private static SimulatedCluster Started(string protocol, int format)
+    private static SimulatedCluster Started(string protocol, int format = Latest.Format)
     {
         var options = new ReplicaOptions { Limits = DefaultOptions.Limits with { TypedFormat = format } };
         var cluster = new SimulatedCluster(4, options, protocol: protocol);

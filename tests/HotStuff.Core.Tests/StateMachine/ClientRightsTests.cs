@@ -11,7 +11,7 @@ public class ClientRightsTests
     private static readonly byte[] OtherAuthority = Key(2);
     private static readonly byte[] Alice = Key(10);
     private static readonly byte[] Bob = Key(11);
-    private static readonly DateTimeOffset Now = new(2026, 6, 1, 12, 0, 0, TimeSpan.Zero);
+    private protected static readonly DateTimeOffset Now = new(2026, 6, 1, 12, 0, 0, TimeSpan.Zero);
 
     private readonly ReplicatedState _state;
     private long _sequence;
@@ -27,7 +27,7 @@ public class ClientRightsTests
         _state = StateUnder(Limits);
     }
 
-    private ProtocolLimits Limits { get; }
+    private protected ProtocolLimits Limits { get; }
 
     [Fact]
     public void Without_a_grant_a_client_can_do_nothing()
@@ -177,20 +177,10 @@ public class ClientRightsTests
         Assert.Throws<InvalidDataException>(() => StateUnder(Limits with { Authorities = null }).Restore(snapshot, Make.Chain));
     }
 
-    [Fact]
-    public void In_typed_format_1_a_block_accepts_a_limited_number_of_grants()
-    {
-        var state = StateUnder(Limits with { TypedFormat = 1 });
-        var use = Use(Grant(ClientRights.Write));
-        var batch = Make.Batch(1, 1, 300, _ => use);
-        var denied = Make.List(state.Execute(At(Now, batch))[0]).Where(result => result.Status == CommandStatus.Denied).ToList();
-        Assert.Equal(44, denied.Count);
-        Assert.Equal("too many clients begin to use grants at once: try again", Encoding.UTF8.GetString(denied[0].Result.Span));
-    }
-
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [InlineData(Latest.Format)]
     public void A_query_gets_the_grant_of_its_session(int format)
     {
         var machine = new NamingMachine();
@@ -199,7 +189,7 @@ public class ClientRightsTests
 
         state.Query(Make.Client(1), [], new ArrayBufferWriter<byte>());
 
-        Assert.Equal((Convert.ToHexStringLower(Authority), format == 2), (machine.Last.Grant?.Owner, machine.Last.SeparatesAuthorities));
+        Assert.Equal((Convert.ToHexStringLower(Authority), format >= 2), (machine.Last.Grant?.Owner, machine.Last.SeparatesAuthorities));
     }
 
     [Fact]
@@ -290,7 +280,7 @@ public class ClientRightsTests
 
     private RightsVerdict Check(params byte[][] commands) => _state.CheckRights(Make.Batch(1, _sequence + 1, commands))!;
 
-    private static ReplicatedState StateUnder(ProtocolLimits limits, TimeProvider? clock = null) =>
+    private protected static ReplicatedState StateUnder(ProtocolLimits limits, TimeProvider? clock = null) =>
         new(new KeyValueStore(), limits, Make.Chain, Verify) { Clock = clock };
 
     private static byte[] Put(string key) => KeyValueCommand.Put(Encoding.UTF8.GetBytes(key), "1"u8);
@@ -306,14 +296,14 @@ public class ClientRightsTests
     private static bool Verify(ReadOnlySpan<byte> key, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature) =>
         Sign(key.ToArray(), message).Bytes.Span.SequenceEqual(signature);
 
-    private static ClientGrant Grant(
+    private protected static ClientGrant Grant(
         ClientRights rights, string scope = "", DateTimeOffset? expiry = null,
         byte[]? authority = null, byte[]? key = null, string name = "alice") =>
         ClientGrant.Create(
             Make.Chain, authority ?? Authority, key ?? Alice, name, rights, scope, expiry ?? Now.AddDays(1),
             statement => Sign(authority ?? Authority, statement));
 
-    private static byte[] Use(ClientGrant grant, byte[]? key = null, int session = 1) =>
+    private protected static byte[] Use(ClientGrant grant, byte[]? key = null, int session = 1) =>
         RightsCommand.UseGrant(Make.Chain, Make.Client(session), grant, statement => Sign(key ?? Alice, statement));
 
     private string? Denial(byte[] command, DateTimeOffset? time = null, int session = 1)
@@ -324,7 +314,7 @@ public class ClientRightsTests
 
     private string? QueryDenial(byte[] query) => _state.Query(Make.Client(1), query, new ArrayBufferWriter<byte>());
 
-    private Block At(DateTimeOffset time, params CommandBatch[] batches)
+    private protected Block At(DateTimeOffset time, params CommandBatch[] batches)
     {
         var height = _state.Height.Number + 1;
         return Formats.Default.CreateBlock(
@@ -345,5 +335,3 @@ public class ClientRightsTests
         public void Restore(ReadOnlySpan<byte> snapshot) => throw new NotSupportedException();
     }
 }
-
-public sealed class ClientRightsOfTypedFormat1Tests() : ClientRightsTests(Formats.Default.Limits with { TypedFormat = 1 });

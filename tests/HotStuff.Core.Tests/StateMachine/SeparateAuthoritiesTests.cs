@@ -29,6 +29,7 @@ public sealed class SeparateAuthoritiesTests
     [Theory]
     [InlineData(1, "the rights of api were revoked")]
     [InlineData(2, "")]
+    [InlineData(Latest.Format, "")]
     public void An_administrator_revokes_only_the_grants_of_its_own_authority(int format, string alphaGets)
     {
         StartWith(format);
@@ -43,14 +44,14 @@ public sealed class SeparateAuthoritiesTests
     }
 
     [Fact]
-    public void Revocations_outlast_the_move_to_format_2_and_the_absence_of_their_authority()
+    public void Revocations_outlast_the_move_from_format_1_and_the_absence_of_their_authority()
     {
         StartWith(format: 1);
         var ofAlpha = Connect(Alpha, key: 10);
         var ofBeta = Connect(Beta, key: 12);
         var administrator = Connect(Beta, key: 11);
         Send(administrator, RightsCommand.Revoke(Key(10)));
-        Enter(_limits with { TypedFormat = 2 });
+        Enter(_limits with { TypedFormat = Latest.Format });
         Send(administrator, RightsCommand.Revoke(Key(12)));
 
         Enter(_limits with { Authorities = AuthoritiesOf(Alpha) });
@@ -77,6 +78,7 @@ public sealed class SeparateAuthoritiesTests
     [Theory]
     [InlineData(1, "SessionExpired")]
     [InlineData(2, "")]
+    [InlineData(Latest.Format, "")]
     public void A_flood_of_sessions_neither_evicts_nor_bars_those_of_another_authority(int format, string alphaGets)
     {
         StartWith(format);
@@ -143,6 +145,7 @@ public sealed class SeparateAuthoritiesTests
     [Theory]
     [InlineData(1, RightsCommand.TooManyGrants)]
     [InlineData(2, "")]
+    [InlineData(Latest.Format, "")]
     public void Forged_grants_do_not_use_up_a_block_for_others(int format, string alphaGets)
     {
         StartWith(format);
@@ -158,6 +161,7 @@ public sealed class SeparateAuthoritiesTests
     [Theory]
     [InlineData(1, "ResultForgotten")]
     [InlineData(2, "")]
+    [InlineData(Latest.Format, "")]
     public void Long_results_do_not_displace_those_that_another_authority_needs_for_a_retry(int format, string alphaGets)
     {
         StartWith(format);

@@ -9,7 +9,7 @@ public sealed class AcknowledgedResultsTests
     private static readonly byte[] Command = new byte[1];
 
     [Theory]
-    [InlineData(6, 1)]
+    [InlineData(Latest.Format, 1)]
     [InlineData(5, 1)]
     [InlineData(4, 20)]
     public async Task From_format_5_replicas_keep_only_the_last_result_of_a_client_that_waits_for_each(int format, int kept)

@@ -6,7 +6,7 @@ public sealed class ClientMemberTests
 {
     private static readonly string Founder = new('a', 64);
     private static readonly string Later = new('b', 64);
-    private static readonly ProtocolLimits Genesis = new() { TypedFormat = 4, Authorities = new([Founder]) };
+    private static readonly ProtocolLimits Genesis = new() { TypedFormat = Latest.Format - 1, Authorities = new([Founder]) };
 
     [Fact]
     public void A_replaced_key_keeps_the_id_and_the_format_with_which_its_member_began()
@@ -15,7 +15,7 @@ public sealed class ClientMemberTests
 
         var member = ClientMember.Of(Later, [Genesis, replaced]);
 
-        Assert.Equal((Founder, 4, false, true), (member.Id, member.FirstTypedFormat, member.JoinedUnnamed, member.IsAlone));
+        Assert.Equal((Founder, Genesis.TypedFormat, false, true), (member.Id, member.FirstTypedFormat, member.JoinedUnnamed, member.IsAlone));
     }
 
     [Theory]
@@ -27,12 +27,12 @@ public sealed class ClientMemberTests
 
         var member = ClientMember.Of(Later, [Genesis, isNamed ? named : Next([Founder, Later]), named]);
 
-        Assert.Equal((Later, 5, !isNamed, false), (member.Id, member.FirstTypedFormat, member.JoinedUnnamed, member.IsAlone));
+        Assert.Equal((Later, Latest.Format, !isNamed, false), (member.Id, member.FirstTypedFormat, member.JoinedUnnamed, member.IsAlone));
     }
 
     [Fact]
     public void A_key_that_no_known_epoch_has_is_not_taken_for_a_new_member() =>
         Assert.Equal(ClientFailure.Denied, Assert.Throws<HotStuffClientException>(() => ClientMember.Of(Later, [Genesis])).Reason);
 
-    private static ProtocolLimits Next(string[] authorities) => new() { TypedFormat = 5, Authorities = new(authorities) };
+    private static ProtocolLimits Next(string[] authorities) => new() { Authorities = new(authorities) };
 }

@@ -44,6 +44,7 @@ public sealed class InMemoryClientTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
+    [InlineData(Latest.Format)]
     public async Task Commands_run_in_the_typed_format_of_the_limits(int format)
     {
         var told = new List<CommandContext>();

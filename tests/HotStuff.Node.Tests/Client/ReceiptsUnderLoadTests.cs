@@ -16,6 +16,7 @@ public sealed class ReceiptsUnderLoadTests
     [Theory]
     [InlineData(3, 1)]
     [InlineData(2, 100)]
+    [InlineData(Latest.Format, 1)]
     public async Task Receipts_stay_small_and_share_a_batch_where_every_replica_can_prove_it(int format, int expectedBatches)
     {
         await using var cluster = await FakeCluster.StartAsync(limits: ChainOptions.Default.Limits with { TypedFormat = format });
@@ -56,6 +57,7 @@ public sealed class ReceiptsUnderLoadTests
     [Theory]
     [InlineData(3)]
     [InlineData(2)]
+    [InlineData(Latest.Format)]
     public async Task A_replica_cannot_inflate_a_receipt(int format)
     {
         await using var cluster = await FakeCluster.StartAsync(limits: ChainOptions.Default.Limits with { TypedFormat = format });

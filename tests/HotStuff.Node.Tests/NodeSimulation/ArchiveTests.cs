@@ -5,12 +5,14 @@ public sealed class ArchiveTests
 {
     private static readonly NodeSpec Archived = Scenario.Of().With(plan => plan with { HasArchives = true });
 
-    [Fact]
-    public void An_event_store_with_archives_is_audited_before_and_after_a_disaster()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(Latest.Format)]
+    public void An_event_store_with_archives_is_audited_before_and_after_a_disaster(int format)
     {
         var spec = Scenario.Of("disaster", "blackout").With(plan => plan with
         {
-            Limits = plan.Limits with { TypedFormat = 1 },
+            Limits = plan.Limits with { TypedFormat = format },
             IsTyped = false,
             IsEventStore = true,
             HasArchives = true,
@@ -31,11 +33,13 @@ public sealed class ArchiveTests
             .With(plan => plan with { Latecomer = Latecomer.EmptyDisk })
             .HoldsWith("restores to before an epoch", "EpochJoinedAtCheckpoint", "audits");
 
-    [Fact]
-    public void The_export_equals_the_change_feed_with_retries_timers_and_an_upgrade_from_typed_format_2() =>
+    [Theory]
+    [InlineData(2)]
+    [InlineData(Latest.Format)]
+    public void The_export_equals_the_change_feed_with_retries_timers_and_an_upgrade(int format) =>
         (Scenario.Of(NodeFaults.LifeCycle) with { Replicas = 1 }).With(plan => plan with
         {
-            Limits = plan.Limits with { TypedFormat = 2 },
+            Limits = plan.Limits with { TypedFormat = format },
             Events = [LifeEvent.Upgrade],
             Think = TimeSpan.FromMilliseconds(50),
         }).HoldsWith("exported as repeated", "exported as timer", "exported as migrating");

@@ -8,9 +8,11 @@ public sealed class TypedFormatTests
     [Fact]
     public void Bursts_of_timers_and_changes_in_parts_survive_crashes() => Busy(Scenario.Of("crash")).HoldsWith(OfFormat5);
 
-    [Fact]
-    public void A_chain_moves_to_format_5_with_timers_and_retries_in_flight() => Busy(Scenario.Of(NodeFaults.LifeCycle, "loss"))
-        .With(plan => plan with { Limits = plan.Limits with { TypedFormat = 4 }, Events = [LifeEvent.Limits] })
+    [Theory]
+    [InlineData(4)]
+    [InlineData(Latest.Format - 1)]
+    public void A_chain_moves_to_the_latest_format_with_timers_and_retries_in_flight(int earlier) => Busy(Scenario.Of(NodeFaults.LifeCycle, "loss"))
+        .With(plan => plan with { Limits = plan.Limits with { TypedFormat = earlier }, Events = [LifeEvent.Limits] })
         .HoldsWith(OfFormat5);
 
     private static NodeSpec Busy(NodeSpec spec) =>

@@ -15,7 +15,7 @@ public sealed class ValueHostTests
 
     [Theory]
     [InlineData(5)]
-    [InlineData(6)]
+    [InlineData(Latest.Format)]
     public void A_restore_deletes_no_value(int format) => ValueScenario.Of(ValueFault.FullDisk, LifeEvent.Disaster)
         .With(plan => plan with { Limits = plan.Limits with { TypedFormat = format } }).HoldsWith("disasters", "values delivered");
 

@@ -18,8 +18,8 @@ public sealed class RestoreTests : IAsyncLifetime
 
     [Theory]
     [InlineData(5, 100)]
-    [InlineData(6, 100)]
-    [InlineData(6, 10_000)]
+    [InlineData(Latest.Format, 100)]
+    [InlineData(Latest.Format, 10_000)]
     public async Task A_value_that_a_restore_has_lost_is_set_aside_and_returns_with_its_row(int format, int length)
     {
         await using var world = new ValueWorld(format);

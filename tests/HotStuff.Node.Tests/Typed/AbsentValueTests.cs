@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using Microsoft.AspNetCore.Builder;
 
 namespace HotStuff.Typed.Tests;
 
@@ -10,31 +9,18 @@ namespace HotStuff.Typed.Tests;
 public sealed class AbsentValueTests
 {
     [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public void Rules_read_a_list_that_a_row_lacks_as_empty_and_the_row_keeps_its_bytes(int version)
+    [InlineData(2, 3, 1)]
+    [InlineData(2, 3, 2)]
+    [InlineData(Latest.Format, Latest.Format, 1)]
+    [InlineData(Latest.Format, Latest.Format, 2)]
+    public void Rules_read_a_list_that_a_row_lacks_as_empty_and_the_row_keeps_its_bytes(int format, int later, int version)
     {
-        var chain = new ClubChain(new Club(), format: 2);
+        var chain = new ClubChain(new Club(), format);
         chain.Send(new Enroll(0, 1));
-        chain.Enter(version);
+        chain.Enter(version, later);
 
         Assert.Equal("0", chain.Send(new CountTags(0)));
         Assert.Contains("""{"mail":"m0","fee":1}""", chain.Machine.EntriesOf().Select(entry => Encoding.UTF8.GetString(entry.Value)));
-    }
-
-    [Fact]
-    public void An_index_that_has_seen_uninitialized_lists_still_finds_its_entries_in_typed_format_3()
-    {
-        var chain = new ClubChain(new Club(), format: 2);
-        chain.Enter(version: 2, format: 2);
-        chain.Send(new Enroll(0, 2));
-        chain.Enter(version: 2, format: 3);
-
-        chain.Send(new RaiseFee(0));
-        chain.Send(new Expel(0));
-        chain.Send(new Expel(1));
-
-        Assert.Empty(chain.IndexEntries);
     }
 
     [Fact]
@@ -46,22 +32,6 @@ public sealed class AbsentValueTests
 
         Assert.Equal((0, 0), (read.Shelf.Bottles.Length, read.Crate.Bottles.Length));
         Assert.Equal(json, Encoding.UTF8.GetString(Envelope.JsonOf(Envelope.Call(read, TypedJson.Latest))));
-    }
-
-    [Fact]
-    public async Task The_web_API_has_an_empty_list_before_its_version_and_in_typed_format_2()
-    {
-        await using var chain = new InMemoryClient(new Club()) { TypedFormat = 2 };
-        await new TypedClient(chain).SendAsync(new Enroll(0, 1));
-        await using var web = await WebHost.StartAsync(chain, map: app =>
-        {
-            app.MapGet("/stored", (TypedClient club) => club.SendAsync(new RaiseFee(0)));
-            app.MapGet("/constructed", () => new Fellow("m0", 2));
-        });
-
-        foreach (var path in (string[])["/stored", "/constructed"])
-            Assert.Equal("""{"mail":"m0","fee":2,"tags":[],"rate":0.19}""", await web.Http.GetStringAsync(path));
-        Assert.Contains("\"rate\"", await web.Http.GetStringAsync("/openapi/v1.json"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -81,6 +51,7 @@ public sealed class AbsentValueTests
     [Theory]
     [InlineData(2, "Failed")]
     [InlineData(3, "NotUnderstood a key to look up is null")]
+    [InlineData(Latest.Format, "NotUnderstood a key to look up is null")]
     public void A_null_key_is_the_mistake_of_the_caller_except_in_the_blocks_of_earlier_formats(int format, string ordered)
     {
         var chain = new ClubChain(new Club(), format);

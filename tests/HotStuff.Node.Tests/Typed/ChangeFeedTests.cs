@@ -10,6 +10,7 @@ public sealed class ChangeFeedTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [InlineData(Latest.Format)]
     public async Task A_position_is_rejected_by_a_restored_chain_that_has_passed_its_number_again(int format)
     {
         var original = await ShopAsync(changes: 3, format);
@@ -25,6 +26,7 @@ public sealed class ChangeFeedTests
     [Theory]
     [InlineData(1)]
     [InlineData(4)]
+    [InlineData(Latest.Format)]
     public async Task A_read_returns_a_position_that_only_its_own_history_continues(int format)
     {
         var (original, restored) = (await ShopAsync(changes: 2, format), await ShopAsync(changes: 5, format));
@@ -89,10 +91,12 @@ public sealed class ChangeFeedTests
         Assert.True((await Assert.ThrowsAsync<ChangesGoneException>(() => changes.MoveNextAsync().Soon())).IsOtherHistory);
     }
 
-    [Fact]
-    public async Task A_subscriber_resumes_on_a_chain_of_typed_format_1()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(Latest.Format)]
+    public async Task A_subscriber_resumes_after_a_number(int format)
     {
-        var client = (await ShopAsync(changes: 3, format: 1)).Client;
+        var client = (await ShopAsync(changes: 3, format)).Client;
 
         Assert.Equal([2, 3], await new TypedClient(client).ChangesAsync(after: 1).Take(2).Select(one => one.Number).ToListAsync().Soon());
     }
@@ -116,7 +120,7 @@ public sealed class ChangeFeedTests
     [Trait("Run", "long")]
     public async Task Timers_that_are_due_together_keep_their_changes_until_a_slow_subscriber_could_have_read_them()
     {
-        var office = new TypedClient(new InMemoryClient(new Office(), clock: _clock));
+        var office = new TypedClient(new InMemoryClient(new Office(), clock: _clock) { Version = 1 });
         await office.SendAsync(new Remind("all", Seconds: 1, Times: 700, Bytes: 100_000));
         _clock.Advance(TimeSpan.FromSeconds(1));
 
@@ -137,7 +141,7 @@ public sealed class ChangeFeedTests
         IStateMachine machine = new OneTable<int, int>(rows => new string('a', (rows[1] = 1) * 1_000_000));
 
         for (var request = 0; request < 70; request++)
-            machine.Run(Command(request, "Do", "{}"), format: 2);
+            machine.Run(Command(request, "Do", "{}"));
 
         Assert.Equal(1, machine.ChangesOf()[0].Number);
     }
@@ -148,7 +152,7 @@ public sealed class ChangeFeedTests
     [Trait("Run", "long")]
     public async Task The_start_of_a_version_is_a_change_with_the_rows_of_its_migration(int rows)
     {
-        var chain = new InMemoryClient(new Office(migratedRows: rows));
+        var chain = new InMemoryClient(new Office(migratedRows: rows)) { Version = 1 };
         var office = new TypedClient(chain);
         await office.SendAsync(new Order([], []));
         chain.Version = 2;
@@ -169,9 +173,9 @@ public sealed class ChangeFeedTests
     {
         IStateMachine shop = new Old.Shop();
         var ann = Grant("ann", authority: 7);
-        shop.Run(Command(1, "Stock", """{"item":"tea","count":1}"""), grant: ann, format: 2);
-        shop.Run(Command(2, "Hold", """{"item":"tea","seconds":1}"""), grant: ann, format: 2);
-        shop.Run(Envelope.Tick, Start + 1000, grant: ann, format: 2);
+        shop.Run(Command(1, "Stock", """{"item":"tea","count":1}"""), grant: ann);
+        shop.Run(Command(2, "Hold", """{"item":"tea","seconds":1}"""), grant: ann);
+        shop.Run(Envelope.Tick, Start + 1000, grant: ann);
 
         var changes = shop.ChangesOf();
 
@@ -182,7 +186,7 @@ public sealed class ChangeFeedTests
         Assert.Equal(("tea", 1), (item, stock!.Count));
     }
 
-    private async Task<TypedClient> ShopAsync(int changes, int format = 2)
+    private async Task<TypedClient> ShopAsync(int changes, int format = Latest.Format)
     {
         _clock.Advance(TimeSpan.FromSeconds(1));
         var shop = new TypedClient(new InMemoryClient(new Old.Shop(), clock: _clock) { TypedFormat = format });

@@ -14,6 +14,7 @@ public sealed class ChangeFilterTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [InlineData(Latest.Format)]
     public void A_replica_sends_no_byte_of_a_hidden_change_but_its_number_height_and_time(int format)
     {
         var page = PageFor(Gamma, AfterPayment(format), default);
@@ -54,7 +55,7 @@ public sealed class ChangeFilterTests
     {
         var (accounts, page) = (AfterPayment(), new ArrayBufferWriter<byte>());
         var expected = PageFor(Beta, accounts, default);
-        accounts.Run(Command(4, "Open", """{"account":"c"}"""), height: 5, grant: Beta, format: 2);
+        accounts.Run(Command(4, "Open", """{"account":"c"}"""), height: 5, grant: Beta);
         var feed = (IChangeFeed)accounts;
 
         Assert.True(feed.FiltersFor(Beta));
@@ -86,7 +87,7 @@ public sealed class ChangeFilterTests
         Assert.All(shown, line => Assert.Contains(line.Trim(), source));
     }
 
-    private static IStateMachine AfterPayment(int format = 2, long time = Start)
+    private static IStateMachine AfterPayment(int format = Latest.Format, long time = Start)
     {
         IStateMachine accounts = new Accounts();
         accounts.Run(Command(1, "Open", """{"account":"a"}"""), time, grant: Alpha, format: format);

@@ -57,6 +57,7 @@ public sealed class ChangeStreamTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [InlineData(Latest.Format)]
     public async Task A_stream_passes_a_proxy_and_has_an_id_before_its_first_event(int format)
     {
         _chain.TypedFormat = format;
@@ -154,6 +155,7 @@ public sealed class ChangeStreamTests
     [Theory]
     [InlineData(1)]
     [InlineData(4)]
+    [InlineData(Latest.Format)]
     public async Task Every_event_has_its_position_as_its_id_so_a_reconnect_within_a_page_names_the_history(int format)
     {
         _chain.TypedFormat = format;

@@ -47,7 +47,7 @@ public sealed class ChangedRulesTests : IDisposable
 
         static uint ChecksumOf(Reminders machine)
         {
-            var chain = new Blocks(machine, ProtocolLimits.LatestTypedFormat);
+            var chain = new Blocks(machine);
             chain.Send(new Do());
             chain.Next().Send(new Remind());
             return ((IStoredMachine)machine).TakeUncomparedChecksum();

@@ -82,7 +82,7 @@ public class CommandTests
     [InlineData("Look", """{"item":"tea"}""")]
     [InlineData("Steal", "{}")]
     public void A_malformed_command_is_not_understood(string name, string json) =>
-        Assert.Equal([(byte)AnswerKind.NotUnderstood], new Old.Shop().Run(Command(1, name, json)));
+        Assert.Equal([(byte)AnswerKind.NotStored, (byte)AnswerKind.NotUnderstood], new Old.Shop().Run(Command(1, name, json)));
 
     [Fact]
     public async Task A_record_with_a_missing_value_is_refused_before_it_is_sent() =>
@@ -171,7 +171,7 @@ public class CommandTests
         Assert.Equal("no Ask", machine.WhyDenied(mallory, query, isQuery: true));
         Assert.Equal("no ReadChanges", machine.WhyDenied(mallory, changes, isQuery: true));
         Assert.Equal([(byte)AnswerKind.Denied, .. "no Ask"u8], machine.Run(query, grant: mallory));
-        Assert.Equal([(byte)AnswerKind.Denied, .. "no Do"u8], machine.Run(command, grant: mallory));
+        Assert.Equal([(byte)AnswerKind.NotStored, (byte)AnswerKind.Denied, .. "no Do"u8], machine.Run(command, grant: mallory));
         // The same identifier is another request for another client.
         Assert.Equal([(byte)AnswerKind.Answer, .. "\"ann\""u8], machine.Run(command, grant: reader));
         // The caller of the last command must not lend its rights.
@@ -181,7 +181,7 @@ public class CommandTests
     [Theory]
     [InlineData(4, 8)]
     [InlineData(5, 7)]
-    [InlineData(6, 7)]
+    [InlineData(Latest.Format, 7)]
     public void From_typed_format_5_ids_begin_with_their_time(int format, int version)
     {
         var chain = new ClubChain(new Numbering(), format);

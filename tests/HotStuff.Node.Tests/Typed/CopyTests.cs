@@ -114,17 +114,6 @@ public sealed class CopyTests
         Assert.Equal([AnswerKind.Answer, AnswerKind.Migrating, AnswerKind.Gone], answers.Distinct());
     }
 
-    [Fact]
-    public async Task Before_typed_format_5_a_change_that_is_too_large_for_the_feed_resets_the_copy()
-    {
-        _chain.TypedFormat = 4;
-        await _writer.SendAsync(new Shelve(0, 1, 1));
-
-        await _copy.FollowAsync(_chain, _ => _copy.Resets.Count == 2, () => _writer.SendAsync(new Shelve(0, 3, 400_000)));
-
-        await AssertCatchesUpAsync("the feed lacks the rows of change 2 (Shelve)");
-    }
-
     [Theory]
     [InlineData(false, 1, "has no change 2")]
     [InlineData(false, 3, "has a different change 2")]
@@ -202,16 +191,6 @@ public sealed class CopyTests
         var listing = _chain.As("alpha", name, scope: scope).QueryAsync(new RowsRequest(default, []).Write());
 
         Assert.Equal(ClientFailure.Denied, (await Assert.ThrowsAsync<HotStuffClientException>(() => listing)).Reason);
-    }
-
-    [Fact]
-    public async Task An_old_chain_says_what_it_needs()
-    {
-        _chain.TypedFormat = 1;
-
-        var failure = await Assert.ThrowsAsync<HotStuffClientException>(() => _copy.FollowAsync(new Switchable(_chain), _ => true));
-
-        Assert.Contains("raise the chain's typed format", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -43,7 +43,7 @@ public sealed class DeclarationTests
     [Fact]
     public async Task A_first_subtype_and_a_table_begin_with_their_version()
     {
-        await using var client = new InMemoryClient(new Later());
+        await using var client = new InMemoryClient(new Later()) { Version = 1 };
         var machine = new TypedClient(client);
         await machine.SendAsync(new Pay(new Payment(1)));
         Assert.Equal(RefusalKind.NotUnderstood, await machine.SendAsync(new Pay(new Payment(1), new Card())).RefusalAsync());

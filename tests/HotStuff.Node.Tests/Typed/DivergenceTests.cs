@@ -16,8 +16,8 @@ public sealed class DivergenceTests
         {
             var commands = new Queue<Func<Table<int, int>, object?>>([rows => rows[1] = 1, second]);
             var machine = new OneTable<int, int>(rows => commands.Dequeue()(rows));
-            machine.Run(Machines.Command(1, "Do", "{}"), format: 1);
-            machine.Run(Machines.Command(2, "Do", "{}"), format: 1);
+            machine.Run(Machines.Command(1, "Do", "{}"));
+            machine.Run(Machines.Command(2, "Do", "{}"));
             return ((IStoredMachine)machine).TakeWritesChecksum();
         }
     }

@@ -8,7 +8,7 @@ namespace HotStuff.Typed.Tests;
 /// <summary>A service that sizes a list by a number from its caller.</summary>
 public sealed class ExhaustedMemoryTests
 {
-    private const int All = int.MaxValue;
+    internal const int All = int.MaxValue;
 
     private readonly int[] _extra = new int[4];
 
@@ -44,6 +44,7 @@ public sealed class ExhaustedMemoryTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [InlineData(Latest.Format)]
     public void An_ordered_query_leaves_the_same_rows_whether_or_not_it_fails(int format)
     {
         var (healthy, failing) = (new Lists(new Shortage(0)), new Lists(new Shortage(All)));
@@ -59,34 +60,17 @@ public sealed class ExhaustedMemoryTests
     {
         var lists = new Lists(new Shortage(0));
 
-        Assert.Equal((byte)AnswerKind.Answer, lists.Run(Ordered(nameof(Sized), 1), format: 2)[0]);
-        Assert.Equal([(byte)AnswerKind.NotUnderstood], lists.Run(Ordered(nameof(Sized), All), format: 2));
+        Assert.Equal((byte)AnswerKind.Answer, lists.Run(Ordered(nameof(Sized), 1))[0]);
+        Assert.Equal([(byte)AnswerKind.NotUnderstood], lists.Run(Ordered(nameof(Sized), All)));
     }
 
     [Fact]
     public void A_timer_that_runs_out_of_memory_stops_the_replica_even_if_a_query_triggers_it()
     {
         var lists = new Lists(new Shortage(0));
-        lists.Run(Machines.Command(1, nameof(GrowLater), "{}"), format: 2);
+        lists.Run(Machines.Command(1, nameof(GrowLater), "{}"));
 
-        Assert.Throws<OutOfMemoryException>(() => lists.Run(Ordered(nameof(First), 0), Machines.Start + 1000, height: 2, format: 2));
-    }
-
-    [Fact]
-    [Trait("Run", "long")]
-    public async Task In_typed_format_3_a_replica_on_which_alone_an_ordered_query_fails_reports_it_and_a_restart_repairs_it()
-    {
-        _extra[1] = All;
-        await using var cluster = await TestCluster.CreateAsync<Lists>(Options with { TypedFormat = 3 });
-        var options = new ClientOptions { Genesis = Genesis.Load(cluster.GenesisFile) };
-
-        Assert.Equal(0, (await new TypedClient(cluster.Client).ReadWithNumberAsync(new First(0))).Answer);
-        await Eventually.Holds(async () =>
-            (await HotStuffClient.AskStatusAsync(options, includeDigest: false, TimeSpan.FromSeconds(5))).Replicas[1]?.DivergedAt is not null);
-
-        _extra[1] = 0;
-        await cluster.StartAsync(1);
-        await cluster.WhenSameStateAsync();
+        Assert.Throws<OutOfMemoryException>(() => lists.Run(Ordered(nameof(First), 0), Machines.Start + 1000, height: 2));
     }
 
     // The steps of "The state machine throws" in docs/operate/faulty-rules.md.
@@ -129,7 +113,7 @@ public sealed class ExhaustedMemoryTests
 
     private static byte[] Ordered(string query, int limit) => [(byte)RequestKind.Query, .. Machines.Call(query, $$"""{"limit":{{limit}}}""")];
 
-    private static int Allocate(int size) => new List<long>(size).Capacity;
+    internal static int Allocate(int size) => new List<long>(size).Capacity;
 
     public enum Mistake { TooLarge }
 

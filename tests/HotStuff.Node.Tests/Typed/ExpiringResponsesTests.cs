@@ -6,7 +6,6 @@ namespace HotStuff.Typed.Tests;
 public sealed class ExpiringResponsesTests
 {
     private const long Minute = 60_000;
-    private const int Format = 4;
 
     private static readonly byte[] Tick = [(byte)RequestKind.Tick];
 
@@ -16,18 +15,21 @@ public sealed class ExpiringResponsesTests
         var (tally, entries) = (new Tally(), new OverlayEntries(new MemoryDisk().Open("live"), _ => { }));
         ((IStoredMachine)tally).Store.Stored = entries;
         for (var request = 0; request < 1_000; request++)
-            tally.Run(Named(request, deadline: Start + request), format: Format);
+            tally.Run(Named(request, deadline: Start + request));
         var before = entries.Reads;
 
         for (var time = 1; time <= 1_000; time++)
-            tally.Run(Tick, Start + Minute + time, format: Format);
+            tally.Run(Tick, Start + Minute + time);
 
         Assert.InRange(entries.Reads - before, 1, 5);
         Assert.DoesNotContain((char)OwnEntry.NamedResponse, tally.OwnEntriesOf());
     }
 
-    [Fact]
-    public void A_replica_that_reads_ahead_has_the_state_of_one_that_restarts_before_each_command()
+    [Theory]
+    [InlineData(3, 4)]
+    [InlineData(3, Latest.Format)]
+    [InlineData(Latest.Format, Latest.Format)]
+    public void A_replica_that_reads_ahead_has_the_state_of_one_that_restarts_before_each_command(int firstFormat, int laterFormat)
     {
         var (tally, random, time) = (new Tally(), new Random(1), Start);
         var earlier = tally.SnapshotOf();
@@ -43,7 +45,7 @@ public sealed class ExpiringResponsesTests
             // With whole minutes, a new response often expires together with some that were read ahead, or between them.
             time += random.Next(20) == 0 ? Minute : 0;
             var command = Named(request, deadline: time + (random.Next(3) * Minute));
-            var format = request < 200 ? Format - 1 : Format;
+            var format = request < 200 ? firstFormat : laterFormat;
 
             Assert.Equal(restarted.Run(command, time, format: format), tally.Run(command, time, format: format));
             Assert.Equal(restarted.Digest(), ((IStateMachine)tally).Digest());

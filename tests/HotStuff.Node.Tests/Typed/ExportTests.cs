@@ -12,6 +12,8 @@ public sealed class ExportTests
     [InlineData(1, 1)]
     [InlineData(1, 2)]
     [InlineData(3, 3)]
+    [InlineData(1, Latest.Format)]
+    [InlineData(Latest.Format, Latest.Format)]
     public void A_retry_has_the_request_id_of_its_execution_and_an_outcome_of_its_own(int format, int formatOfRetries)
     {
         var chain = new ClubChain(new Club(), format);
@@ -78,7 +80,7 @@ public sealed class ExportTests
     [Fact]
     public void A_skipped_read_still_has_a_line()
     {
-        var chain = new ClubChain(new Club(), format: 4) { State = { Guard = { SkipsReadsOf = _ => true } } };
+        var chain = new ClubChain(new Club()) { State = { Guard = { SkipsReadsOf = _ => true } } };
 
         var line = Assert.Single(Export(chain, () => chain.Run(Envelope.Tick, ClubChain.QueryOf(new Ask())))[1..]);
 

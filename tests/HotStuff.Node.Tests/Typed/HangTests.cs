@@ -20,7 +20,7 @@ public sealed class HangTests
     [Fact]
     public void A_timer_or_the_start_of_a_version_is_named_instead_of_the_request_that_triggers_it()
     {
-        var chain = new ClubChain(new Probed(_probe), format: 4);
+        var chain = new ClubChain(new Probed(_probe));
 
         chain.Send(new Do());
         chain.Run(Read);
@@ -34,6 +34,7 @@ public sealed class HangTests
     [Theory]
     [InlineData(3, CommandStatus.Executed)]
     [InlineData(4, CommandStatus.ResultForgotten)]
+    [InlineData(Latest.Format, CommandStatus.ResultForgotten)]
     public void A_replay_reaches_the_same_state_and_runs_a_read_only_if_its_result_is_replicated(int format, CommandStatus status)
     {
         var (live, replay) = (Outcome(new Probe(), skips: false), Outcome(_probe, skips: true));

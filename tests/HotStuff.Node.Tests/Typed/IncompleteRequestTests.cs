@@ -67,7 +67,7 @@ public sealed class IncompleteRequestTests
         var command = chain.CommandOf(Machines.Call(nameof(Order), """{"names":[null],"isRepeated":true}"""));
         var response = chain.Run(command);
 
-        chain.Next(1000).Format = 5;
+        chain.Next(1000).Format = Latest.Format;
 
         Assert.Equal(response, chain.Run(command));
         Assert.Equal("3", Blocks.TextOf(chain.Send(nameof(Order), "{}")));

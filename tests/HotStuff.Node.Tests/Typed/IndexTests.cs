@@ -12,6 +12,7 @@ public sealed class IndexTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [InlineData(Latest.Format)]
     public async Task A_unique_index_refuses_a_duplicate_and_the_command_changes_nothing(int format)
     {
         using var register = new Register(Age, Mail);
@@ -25,13 +26,14 @@ public sealed class IndexTests
         });
 
         Assert.Equal((RefusalKind.Refused, "DuplicateKey"), (refusal.Kind, refusal.Code));
-        Assert.Equal(format == 2 ? "another row of the table people has the same key in the unique index mail" : null, refusal.Detail);
+        Assert.Equal(format >= 2 ? "another row of the table people has the same key in the unique index mail" : null, refusal.Detail);
         await register.RunAsync(people => Assert.Equal((1, 1, 1), (people.Count, people.By(Age).Count(), people.By(Mail).Count())));
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [InlineData(Latest.Format)]
     public async Task An_index_key_that_is_too_long_is_a_caller_error(int format)
     {
         using var register = new Register(Mail);
@@ -57,24 +59,15 @@ public sealed class IndexTests
         });
     }
 
-    [Fact]
-    public async Task An_index_has_the_key_of_the_row_as_it_is_stored()
-    {
-        // JSON cannot hold half of a surrogate pair. Typed format 4 rejects such a row.
-        using var register = new Register(Mail);
-        register.Chain.TypedFormat = 3;
-        await register.RunAsync(people => people[1] = new Person("a\ud83d"));
-
-        await register.RunAsync(people => Assert.Single(people.By(Mail).EqualTo(people[1].Mail!)));
-    }
-
     [Theory]
     [InlineData(1, false)]
     [InlineData(2, true)]
+    [InlineData(Latest.Format, false)]
+    [InlineData(Latest.Format, true)]
     public async Task An_index_is_filled_when_its_version_begins(int format, bool isOnDisk)
     {
         using var register = new Register(LateMail);
-        register.Chain.TypedFormat = format;
+        (register.Chain.Version, register.Chain.TypedFormat) = (1, format);
         if (isOnDisk)
             register.UseDisk();
         await register.RunAsync(people => Add(people, 200));
@@ -90,6 +83,7 @@ public sealed class IndexTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
+    [InlineData(Latest.Format)]
     public void An_index_changes_no_byte_before_its_version(int format)
     {
         static IStateMachine Create(params TableIndex<Person>[] indexes) => new Twins(indexes);
@@ -103,7 +97,7 @@ public sealed class IndexTests
     [Fact]
     public async Task Rows_that_an_index_would_refuse_do_not_stop_its_version_and_can_be_repaired()
     {
-        using var register = new Register(LateMail, LateInitial);
+        using var register = new Register(LateMail, LateInitial) { Chain = { Version = 1 } };
         await register.RunAsync(people =>
         {
             people[1] = people[2] = new Person("twin");
@@ -127,13 +121,13 @@ public sealed class IndexTests
     }
 
     [Fact]
-    public async Task A_row_that_cannot_be_read_does_not_stop_the_version_of_an_index_and_can_be_removed()
+    public async Task A_row_of_format_3_that_cannot_be_read_does_not_stop_the_version_of_an_index_and_can_be_removed()
     {
         Action<Table<int, Label>> work = labels => labels[1] = labels[2] = new Label("a") with { Text = "" };
-        await using var chain = new InMemoryClient(new Labels(labels => work(labels))) { TypedFormat = 3 };
+        await using var chain = new InMemoryClient(new Labels(labels => work(labels))) { Version = 1, TypedFormat = 3 };
         await new TypedClient(chain).SendAsync(new Do());
 
-        (chain.Version, chain.TypedFormat) = (2, 4);
+        (chain.Version, chain.TypedFormat) = (2, Latest.Format);
         work = labels =>
         {
             Assert.Empty(labels.By(Labels.ByText));
@@ -155,7 +149,7 @@ public sealed class IndexTests
         var entry = Assert.Single(register.Machine.EntriesOf(), entry => entry.Key is [0, (byte)'i', ..]);
         Assert.Equal("\0ipeople\0mail\0bc\0\u0080\0\0\0\0\0\0\u0001", Encoding.Latin1.GetString(entry.Key));
         Assert.Empty(entry.Value);
-        Assert.Equal("people", Assert.Single(Assert.Single(register.Machine.ChangesOf()).Rows!).Table);
+        Assert.Equal("people", Assert.Single(Assert.Single(register.Machine.ChangesOf(), change => !change.StartsVersion).Rows!).Table);
     }
 
     [Fact]

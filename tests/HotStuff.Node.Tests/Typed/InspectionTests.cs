@@ -94,10 +94,10 @@ public sealed class InspectionTests
     public void Timers_are_listed_by_due_time_and_changes_newest_first()
     {
         var shop = new Old.Shop();
-        shop.Run(Machines.Command(1, "Stock", """{"item":"tea","count":5}"""), format: 2);
+        shop.Run(Machines.Command(1, "Stock", """{"item":"tea","count":5}"""));
         foreach (var seconds in (int[])[9, 1, 5])
-            shop.Run(Machines.Command(10 + seconds, "Hold", $$"""{"item":"tea","seconds":{{seconds}}}"""), format: 2);
-        shop.Run(Envelope.Tick, Machines.Start + 1000, height: 2, format: 2);
+            shop.Run(Machines.Command(10 + seconds, "Hold", $$"""{"item":"tea","seconds":{{seconds}}}"""));
+        shop.Run(Envelope.Tick, Machines.Start + 1000, height: 2);
         var views = MachineViews.Of(shop);
 
         var changes = Pages(views.Changes, limit: 2).SelectMany(page => page).ToList();

@@ -8,7 +8,7 @@ namespace HotStuff.Typed.Tests;
 /// <summary>A read without a block gives the answer of an ordered read, or none.</summary>
 public sealed class LatestReadTests
 {
-    private static readonly CommandContext Next = new() { Time = DateTimeOffset.FromUnixTimeMilliseconds(Start), Version = 1, TypedFormat = 1 };
+    private static readonly CommandContext Next = new() { Time = DateTimeOffset.FromUnixTimeMilliseconds(Start), Version = 1, TypedFormat = Latest.Format };
 
     private readonly Kitchen _kitchen = new();
 
@@ -25,7 +25,7 @@ public sealed class LatestReadTests
     public void A_read_is_ordered_when_a_version_or_format_is_pending()
     {
         Assert.Null(TryRead(nameof(Ask), Next with { Version = 2 }));
-        Assert.Null(TryRead(nameof(Ask), Next with { TypedFormat = 2 }));
+        Assert.Null(TryRead(nameof(Ask), Next with { TypedFormat = Latest.Format + 1 }));
     }
 
     [Fact]
@@ -35,9 +35,16 @@ public sealed class LatestReadTests
         Assert.NotNull(TryRead(nameof(Ask), Next));
     }
 
-    [Fact]
-    public void The_query_knows_its_caller_in_format_1_too() =>
-        Assert.Equal("\"cook\"", TryRead(nameof(Ask), Next with { Grant = Grant("cook", ClientRights.Read) }));
+    [Theory]
+    [InlineData(1)]
+    [InlineData(Latest.Format)]
+    public void The_query_knows_its_caller(int format)
+    {
+        ((IStateMachine)_kitchen).Restore(new Kitchen().SnapshotOf());
+        _kitchen.Run(Command(1, nameof(Do), "{}"), format: format);
+
+        Assert.Equal("\"cook\"", TryRead(nameof(Ask), Next with { TypedFormat = format, Grant = Grant("cook", ClientRights.Read) }));
+    }
 
     [Fact]
     [Trait("Run", "long")]

@@ -6,12 +6,10 @@ namespace HotStuff.Typed.Tests;
 /// <summary><see cref="TableIndex.Many"/> and filtered pages. <see cref="TableModelTests"/> compares both with a scan.</summary>
 public sealed class ManyKeysTests
 {
-    private static readonly int Latest = Consensus.ProtocolLimits.LatestTypedFormat;
-
     [Fact]
     public void A_capture_of_5000_serial_numbers_puts_only_its_207_events_into_the_feed()
     {
-        var chain = new ClubChain(new Events(), format: Latest);
+        var chain = new ClubChain(new Events());
         ImmutableArray<Event> events = [.. Enumerable.Range(0, 207).Select(id => new Event([.. SerialsOf(id)]))];
 
         chain.Send(new Capture(0, events));
@@ -30,7 +28,7 @@ public sealed class ManyKeysTests
     [InlineData(3)]
     [InlineData(4)]
     [InlineData(5)]
-    [InlineData(6)]
+    [InlineData(Latest.Format)]
     public void A_new_version_indexes_old_rows_and_leaves_out_those_that_it_would_refuse(int format)
     {
         var chain = new ClubChain(new LaterEvents(), format);
@@ -49,21 +47,11 @@ public sealed class ManyKeysTests
     }
 
     [Fact]
-    public void In_typed_format_2_a_row_from_before_its_list_has_no_keys_and_can_be_set()
-    {
-        var chain = new ClubChain(new TaggedClub(), format: 2);
-        chain.Send(new RaiseFee(1));
-        chain.Enter(version: 2, format: 2);
-
-        Assert.Contains("\"fee\":2", chain.Send(new RaiseFee(1)), StringComparison.Ordinal);
-    }
-
-    [Fact]
     public void A_block_of_a_new_version_counts_the_entries_of_small_rows_and_no_client_can_delay_it()
     {
-        var chain = new ClubChain(new LaterEvents(), format: Latest);
+        var chain = new ClubChain(new LaterEvents());
         chain.Send(new Capture(0, [.. Enumerable.Repeat(new Event(Numbered: 400), 8)]));
-        chain.Enter(version: 2, format: Latest);
+        chain.Enter(version: 2);
 
         chain.Run(Envelope.Tick);
         Assert.Equal(2 * 400, chain.IndexEntries.Count);
@@ -77,7 +65,7 @@ public sealed class ManyKeysTests
     [Trait("Run", "long")]
     public void A_row_at_the_limit_of_keys_can_be_set_and_removed_and_one_beyond_it_is_a_caller_error()
     {
-        var chain = new ClubChain(new Events(), format: Latest);
+        var chain = new ClubChain(new Events());
 
         Assert.Equal("null", chain.Send(new Capture(0, [new(Numbered: 50_000)])));
         Assert.Equal("true", chain.Send(new Retract(0)));
@@ -91,7 +79,7 @@ public sealed class ManyKeysTests
     [Fact]
     public void Entries_count_against_the_storage_quota()
     {
-        var chain = new ClubChain(new Events(), format: Latest, quota: 100_000);
+        var chain = new ClubChain(new Events(), quota: 100_000);
         Assert.Equal("null", chain.Send(new Capture(0, [new(Numbered: 700)])));
 
         Assert.StartsWith("Refused StorageQuotaExceeded", chain.Send(new Capture(1, [new(Numbered: 700)])), StringComparison.Ordinal);
@@ -102,7 +90,7 @@ public sealed class ManyKeysTests
     [Fact]
     public void An_operator_sees_a_row_under_each_of_its_keys_and_the_contract_names_the_kind_of_index()
     {
-        var chain = new ClubChain(new Events(), format: Latest);
+        var chain = new ClubChain(new Events());
         chain.Send(new Capture(0, [new(["c", "a"]), new(["b", "c"])]));
 
         var items = chain.State.Inspector.Machine.Rows(new RowSelection("events") { Index = "serial" }, new Paging(10)).Items;
@@ -189,16 +177,6 @@ public sealed class ManyKeysTests
     private sealed class SmallEvents : Events
     {
         public override long MaxTableOperationsIn(int version) => 60;
-    }
-
-    private sealed class TaggedClub : TypedStateMachine
-    {
-        private readonly Table<int, Fellow> _fellows = new("fellows", TableIndex.Many("tag", (Fellow fellow) => fellow.Tags, since: 2));
-
-        public override int LatestVersion => 2;
-
-        public Fellow Apply(RaiseFee raise) =>
-            _fellows[raise.Id] = _fellows.TryGetValue(raise.Id, out var fellow) ? fellow with { Fee = 2 } : new Fellow("a");
     }
 
     private abstract class EventsBy(TableIndex<string, Event> serial) : TypedStateMachine

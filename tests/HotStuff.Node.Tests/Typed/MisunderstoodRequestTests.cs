@@ -14,6 +14,7 @@ public sealed class MisunderstoodRequestTests
     [Theory]
     [InlineData(1)]
     [InlineData(4)]
+    [InlineData(Latest.Format)]
     public async Task Invalid_text_is_refused_with_its_place_and_a_replacement_character_is_not(int format)
     {
         var post = new TypedClient(new InMemoryClient(new Parcels()) { TypedFormat = format });
@@ -33,6 +34,7 @@ public sealed class MisunderstoodRequestTests
     [Theory]
     [InlineData(1)]
     [InlineData(4)]
+    [InlineData(Latest.Format)]
     public async Task NotUnderstood_names_what_the_active_rules_cannot_read(int format)
     {
         var post = new TypedClient(new InMemoryClient(new Parcels()) { Version = 1, TypedFormat = format });

@@ -33,7 +33,7 @@ public sealed class ObserverRulesTests
     [Theory]
     [InlineData(1)]
     [InlineData(5)]
-    [InlineData(6)]
+    [InlineData(Latest.Format)]
     public async Task An_observer_with_the_name_of_a_member_is_neither_that_member_nor_its_user(int format)
     {
         _chain.TypedFormat = format;

@@ -46,17 +46,18 @@ public sealed class OperationBudgetTests
     {
         var (operations, work) = Prices[call];
 
-        Assert.StartsWith("\"", new ClubChain(new Tree(work, operations), format: 4).Send(new Do()), StringComparison.Ordinal);
-        Assert.StartsWith("Failed", new ClubChain(new Tree(work, operations - 1), format: 4).Send(new Do()), StringComparison.Ordinal);
+        Assert.StartsWith("\"", new ClubChain(new Tree(work, operations)).Send(new Do()), StringComparison.Ordinal);
+        Assert.StartsWith("Failed", new ClubChain(new Tree(work, operations - 1)).Send(new Do()), StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData(1)]
     [InlineData(4)]
+    [InlineData(Latest.Format)]
     public async Task A_request_beyond_its_budget_changes_nothing_until_a_new_version_raises_the_budget(int format)
     {
         var tree = new Tree(tree => tree.Read(30));
-        await using var chain = new InMemoryClient(tree) { TypedFormat = format };
+        await using var chain = new InMemoryClient(tree) { Version = 1, TypedFormat = format };
         var client = new TypedClient(chain);
 
         foreach (var call in (Task[])[client.SendAsync(new Grow()), client.ReadAsync(new Ask()), client.QueryAsync(new Ask())])

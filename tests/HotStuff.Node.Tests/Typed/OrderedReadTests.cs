@@ -16,6 +16,9 @@ public sealed class OrderedReadTests
     [InlineData(4, Fails, true)]
     [InlineData(4, 4_150_000, true)]
     [InlineData(4, 5_000_000, true)]
+    [InlineData(Latest.Format, Fails, true)]
+    [InlineData(Latest.Format, 4_150_000, true)]
+    [InlineData(Latest.Format, 5_000_000, true)]
     public void A_read_that_differs_on_one_replica_changes_neither_its_state_nor_its_checksum(int format, int length, bool isSame)
     {
         var (usual, odd) = (OutcomeOf(1), OutcomeOf(length));
@@ -37,7 +40,7 @@ public sealed class OrderedReadTests
 
         static BlockChecksum ChecksumOf(int writeLength)
         {
-            var chain = new ClubChain(new Texts(1, writeLength), format: 4);
+            var chain = new ClubChain(new Texts(1, writeLength));
             var results = chain.Execute(Batch(1, Read, Write(1)));
             return BlockChecksums.Of(chain.State.Last!, results, writes: 0);
         }
@@ -46,7 +49,7 @@ public sealed class OrderedReadTests
     [Fact]
     public void A_repeated_batch_gets_the_results_of_its_commands_and_must_read_again()
     {
-        var (chain, batch) = (new ClubChain(new Texts(1, 1), format: 4), Batch(1, Write(1), Read, Write(2)));
+        var (chain, batch) = (new ClubChain(new Texts(1, 1)), Batch(1, Write(1), Read, Write(2)));
 
         Assert.Equal([Executed, Executed, Executed], StatusesOf(chain.Execute(batch)[0]));
         Assert.Equal([Executed, ResultForgotten, Executed], StatusesOf(chain.State.FindResults(batch)!));
@@ -55,7 +58,7 @@ public sealed class OrderedReadTests
     [Fact]
     public void The_long_reads_of_a_block_share_a_budget()
     {
-        var chain = new ClubChain(new Texts(3_000_000, 1), format: 4);
+        var chain = new ClubChain(new Texts(3_000_000, 1));
 
         var results = chain.Execute(Batch(1, Read, Read), Batch(2, Read, Read));
 

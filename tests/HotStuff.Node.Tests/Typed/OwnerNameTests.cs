@@ -22,7 +22,8 @@ public sealed class OwnerNameTests : IDisposable
     [Theory]
     [InlineData(3)]
     [InlineData(4)]
-    public void An_epoch_gives_names_to_open_sessions_and_only_format_4_stores_them_in_changes(int format)
+    [InlineData(Latest.Format)]
+    public void An_epoch_gives_names_to_open_sessions_and_from_format_4_they_are_stored_in_changes(int format)
     {
         var named = Both with { TypedFormat = format };
         Found(named with { Owners = OwnerList.Empty });
@@ -32,7 +33,7 @@ public sealed class OwnerNameTests : IDisposable
 
         Assert.Equal("from alpha to beta", Send(new Give(Beta.Id)));
         var callers = _machine.ChangesOf().Select(change => change.Caller).OfType<ChangeCaller>().ToList();
-        Assert.Equal([Alpha.Id, format == 4 ? "alpha" : Alpha.Id], callers.Select(caller => caller.OwnerName));
+        Assert.Equal([Alpha.Id, format >= 4 ? "alpha" : Alpha.Id], callers.Select(caller => caller.OwnerName));
         Assert.All(callers, caller => Assert.Equal(new ChangeCaller(Alpha.Id, "client"), caller));
     }
 
@@ -98,7 +99,7 @@ public sealed class OwnerNameTests : IDisposable
     [Fact]
     public void In_a_block_the_query_for_the_owners_is_not_understood_as_by_released_replicas()
     {
-        Found(Both with { TypedFormat = 3 });
+        Found(Both);
 
         Assert.Equal("NotUnderstood", Run(OwnersQuery.Request));
     }
@@ -121,7 +122,7 @@ public sealed class OwnerNameTests : IDisposable
     [Fact]
     public async Task In_memory_a_wrapped_machine_sees_the_names_also_after_a_key_replacement()
     {
-        await using var chain = new InMemoryClient(new RunTwice(() => new Gifts()));
+        await using var chain = new InMemoryClient(new RunTwice(() => new Gifts())) { Version = 1 };
         var beta = chain.As("beta");
         chain.ReplaceAuthority("alpha");
 

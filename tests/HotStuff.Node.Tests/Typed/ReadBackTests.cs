@@ -13,9 +13,9 @@ namespace HotStuff.Typed.Tests;
 
 public sealed class ReadBackTests
 {
-    private static readonly Comparer<int> Descending = Comparer<int>.Create((one, other) => other.CompareTo(one));
+    internal static readonly Comparer<int> Descending = Comparer<int>.Create((one, other) => other.CompareTo(one));
     private static readonly EqualityComparer<int> ByParity = EqualityComparer<int>.Create((one, other) => one % 2 == other % 2, one => one % 2);
-    private static readonly ImmutableSortedSet<int> HighestFirst = ImmutableSortedSet.Create(Descending, 1, 2);
+    internal static readonly ImmutableSortedSet<int> HighestFirst = ImmutableSortedSet.Create(Descending, 1, 2);
 
     [Fact]
     [Trait("Run", "long")]
@@ -142,6 +142,8 @@ public sealed class ReadBackTests
     [InlineData(3, -1)]
     [InlineData(4, 1)]
     [InlineData(4, -1)]
+    [InlineData(Latest.Format, 1)]
+    [InlineData(Latest.Format, -1)]
     public void A_row_is_serialized_once_even_if_it_is_unreadable(int format, int size)
     {
         var runs = 0;
@@ -149,19 +151,6 @@ public sealed class ReadBackTests
         WarningsOf((new Serials(Enumerable.Range(0, 3).Select(_ => ++runs)), new Checked(1) with { Size = size }), format);
 
         Assert.Equal(3, runs);
-    }
-
-    [Fact]
-    public void The_warning_runs_no_getter_or_enumerator()
-    {
-        var (record, list) = (new CountedReads(), new CountedList());
-
-        WarningsOf<Document>(record, format: 3);
-        WarningsOf<IReadOnlyCollection<Checked>>(list, format: 3);
-
-        Assert.Equal((2, 1), (record.Reads, list.Runs));
-        Assert.Contains(".Item2 may lose its comparer", Assert.Single(WarningsOf((1, HighestFirst), format: 3)), StringComparison.Ordinal);
-        Assert.Empty(WarningsOf(("\uFFFD", ImmutableSortedSet.Create(1)), format: 3));
     }
 
     [Fact]
@@ -206,19 +195,6 @@ public sealed class ReadBackTests
         static bool IsSafe<T>(T row) => StoredType.Of(typeof(T), new JsonRules(1, FillsLists: true)).IsSafe(row);
     }
 
-    [Theory]
-    [InlineData(1)]
-    [InlineData(3)]
-    public void An_earlier_format_stores_the_row_and_warns_once(int format)
-    {
-        var machine = new OneTable<int, Omitted>(rows => (rows[1] = rows[2] = new Omitted(0)).Tries + rows[1].Tries);
-        List<string> warnings = [];
-        machine.State.Writes.Warn = warnings.Add;
-
-        Assert.Equal("\0\"3\""u8.ToArray(), machine.Run(Machines.Command(1, "Do", "{}"), format: format));
-        Assert.StartsWith("Omitted has code", Assert.Single(warnings), StringComparison.Ordinal);
-    }
-
     [Fact]
     public async Task The_command_of_a_timer_is_checked_too()
     {
@@ -250,11 +226,11 @@ public sealed class ReadBackTests
             check?.Invoke(rows[1]);
             return "";
         });
-        machine.Run(Machines.Command(1, "Do", "{}"), format: 4);
+        machine.Run(Machines.Command(1, "Do", "{}"));
         return ((IExplainedMachine)machine).LastFailure?.Message;
     }
 
-    private static List<string> WarningsOf<T>(T row, int format)
+    internal static List<string> WarningsOf<T>(T row, int format)
     {
         var machine = new OneTable<int, T>(rows => (rows[1] = row) is null);
         List<string> warnings = [];
@@ -328,28 +304,13 @@ public sealed class ReadBackTests
 
     [JsonDerivedType(typeof(Invoice), "invoice")]
     [JsonDerivedType(typeof(CountedReads), "counted")]
-    private abstract record Document;
+    internal abstract record Document;
 
-    private sealed record Invoice([property: JsonPropertyName("$schema")] string Schema) : Document;
+    internal sealed record Invoice([property: JsonPropertyName("$schema")] string Schema) : Document;
 
-    private sealed record CountedReads : Document
+    internal sealed record CountedReads : Document
     {
         public int Reads { get => ++field; set; }
-    }
-
-    private sealed class CountedList : IReadOnlyCollection<Checked>
-    {
-        public int Runs { get; private set; }
-
-        public int Count => 0;
-
-        public IEnumerator<Checked> GetEnumerator()
-        {
-            Runs++;
-            yield break;
-        }
-
-        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
     }
 
     [JsonConverter(typeof(DistinctSerials))]
@@ -364,7 +325,7 @@ public sealed class ReadBackTests
             JsonSerializer.Serialize(writer, value.All, options);
     }
 
-    private sealed record Omitted([property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int Tries = 3);
+    internal sealed record Omitted([property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] int Tries = 3);
 
     private sealed record Basket(ImmutableList<int> Items) : IEnumerable<int>
     {
@@ -395,7 +356,7 @@ public sealed class ReadBackTests
         public int Right { get; } = Left;
     }
 
-    private sealed record Checked(int Size)
+    internal sealed record Checked(int Size)
     {
         public int Size { get; init; } = Size >= 0 ? Size : throw new InvalidOperationException("negative");
     }

@@ -10,9 +10,9 @@ namespace HotStuff.Typed.Tests;
 /// <summary>The room for request ids from typed format 3, and their expiry.</summary>
 public sealed class ResponseQuotaTests
 {
-    private const int Quota = 64 * 1024;
-    private const long Day = 24 * 3_600_000;
-    private const string OrderJson = """{"prices":{},"tags":[]}""";
+    internal const int Quota = 64 * 1024;
+    internal const long Day = 24 * 3_600_000;
+    internal const string OrderJson = """{"prices":{},"tags":[]}""";
 
     private readonly IStateMachine _office = new Office(maxResponseBytes: Quota);
 
@@ -30,24 +30,6 @@ public sealed class ResponseQuotaTests
     }
 
     [Fact]
-    public void Typed_format_4_stores_full_hashes_and_finds_the_responses_of_format_3_until_they_expire()
-    {
-        var grant = Grant("api");
-        byte[] Send(int id, long time, int format) =>
-            _office.Run(Command(id, nameof(Order), OrderJson, time + Day, isNamed: true), time, grant: grant, format: format);
-        IEnumerable<int> HashLengths() =>
-            _office.EntriesOf().Where(entry => entry.Key is [0, (byte)OwnEntry.RequestId, ..]).Select(entry => entry.Key.Length - 2).Order();
-
-        var (old, recent) = (Send(1, Start, format: 3), Send(2, Start, format: 4));
-
-        Assert.Equal(old, Send(1, Start + (2 * Day), format: 4));
-        Assert.Equal(recent, Send(2, Start + (2 * Day), format: 4));
-        Assert.Equal([16, 32], HashLengths());
-        Assert.NotEqual(old, Send(1, Start + (2 * Day) + 1, format: 4));
-        Assert.Equal([32], HashLengths());
-    }
-
-    [Fact]
     public async Task Each_member_gets_its_whole_quota_and_no_more_under_another_name()
     {
         var chain = new InMemoryClient(_office, new() { ResponseQuota = Quota });
@@ -62,6 +44,9 @@ public sealed class ResponseQuotaTests
     [InlineData(3, null, false)]
     [InlineData(3, Quota, true)]
     [InlineData(3, Quota, false)]
+    [InlineData(Latest.Format, null, false)]
+    [InlineData(Latest.Format, Quota, true)]
+    [InlineData(Latest.Format, Quota, false)]
     public async Task Commands_are_rejected_from_the_limit_that_the_metrics_show(int format, int? quota, bool hasGrant)
     {
         var (limits, grant) = (new ProtocolLimits { ResponseQuota = quota, TypedFormat = format }, Grant("api", authority: 1));
@@ -77,6 +62,7 @@ public sealed class ResponseQuotaTests
     [Theory]
     [InlineData(2, null)]
     [InlineData(3, Quota)]
+    [InlineData(Latest.Format, Quota)]
     public async Task A_share_is_reported_as_nearly_full_before_a_refusal_goes_unstored(int format, int? quota)
     {
         var limits = new ProtocolLimits { ResponseQuota = quota, TypedFormat = format };
@@ -92,12 +78,13 @@ public sealed class ResponseQuotaTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
+    [InlineData(Latest.Format)]
     public void An_identifier_from_any_format_is_kept_for_a_day_and_then_leaves_nothing(int format)
     {
         _office.Run(Named(1, Start), format: format);
 
-        Assert.Equal("\01"u8, _office.Run(Named(1, Start + Day), Start + Day, format: 3));
-        _office.Run(Envelope.Tick, Start + Day + 1, format: 3);
+        Assert.Equal("\01"u8, _office.Run(Named(1, Start + Day), Start + Day));
+        _office.Run(Envelope.Tick, Start + Day + 1);
         Assert.Equal("cj", _office.OwnEntriesOf());
     }
 
@@ -105,7 +92,7 @@ public sealed class ResponseQuotaTests
     public void Each_command_removes_at_most_16_expired_responses()
     {
         for (var id = 0; id < 40; id++)
-            _office.Run(Named(id, Start), format: 3);
+            _office.Run(Named(id, Start));
 
         Assert.Equal([24, 8, 0], Enumerable.Range(0, 3).Select(_ => IdsAfterTick(_office)));
     }
@@ -115,7 +102,7 @@ public sealed class ResponseQuotaTests
     {
         var machine = new OneTable<int, int>(_ => new string('a', 20_000));
         for (var id = 0; id < 3; id++)
-            machine.Run(Command(id, nameof(Do), "{}", Start, isNamed: true), format: 3);
+            machine.Run(Command(id, nameof(Do), "{}", Start, isNamed: true));
 
         Assert.Equal([2, 1, 0], Enumerable.Range(0, 3).Select(_ => IdsAfterTick(machine)));
     }
@@ -177,7 +164,7 @@ public sealed class ResponseQuotaTests
 
     private static int IdsAfterTick(IStateMachine machine)
     {
-        machine.Run(Envelope.Tick, Start + Day + 1, format: 3);
+        machine.Run(Envelope.Tick, Start + Day + 1);
         return machine.OwnEntriesOf().Count(kind => kind == (char)OwnEntry.RequestId);
     }
 

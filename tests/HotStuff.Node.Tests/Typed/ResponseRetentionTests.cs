@@ -16,6 +16,9 @@ public sealed class ResponseRetentionTests
     [InlineData(4, 4)]
     [InlineData(1, 4)]
     [InlineData(3, 4)]
+    [InlineData(1, Latest.Format)]
+    [InlineData(3, Latest.Format)]
+    [InlineData(Latest.Format, Latest.Format)]
     public void A_response_keeps_the_retention_of_its_version_across_later_versions_and_formats(int format, int later)
     {
         var tally = new Tally(Week, Minute, Day);
@@ -33,10 +36,10 @@ public sealed class ResponseRetentionTests
     public void With_the_shortest_retention_a_late_copy_neither_runs_nor_is_told_that_it_never_ran()
     {
         var (tally, command) = (new Tally(Minute), Command(1, nameof(Add), "{}", Start, isNamed: true));
-        tally.Run(command, format: 4);
+        tally.Run(command);
 
-        Assert.Equal("\01"u8, tally.Run(command, Start + Minute, format: 4));
-        Assert.Equal((byte)AnswerKind.OutOfTime, tally.Run(command, Start + Minute + 1, format: 4)[0]);
+        Assert.Equal("\01"u8, tally.Run(command, Start + Minute));
+        Assert.Equal((byte)AnswerKind.OutOfTime, tally.Run(command, Start + Minute + 1)[0]);
     }
 
     [Theory]
@@ -58,7 +61,7 @@ public sealed class ResponseRetentionTests
         static uint ChecksumOf(params long[] retentions)
         {
             var tally = new Tally(retentions);
-            Send(tally, request: 1, after: 0, version: 1, format: 4);
+            Send(tally, request: 1, after: 0, version: 1, Latest.Format);
             return ((IStoredMachine)tally).TakeWritesChecksum();
         }
     }

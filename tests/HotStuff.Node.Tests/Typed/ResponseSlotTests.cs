@@ -14,6 +14,8 @@ public sealed class ResponseSlotTests
     [InlineData(3, false, 1)]
     [InlineData(3, true, 50)]
     [InlineData(2, false, 50)]
+    [InlineData(Latest.Format, false, 1)]
+    [InlineData(Latest.Format, true, 50)]
     public async Task A_client_leaves_one_response_for_each_command_in_flight_unless_a_wrapper_may_repeat_them(
         int format, bool isWrapped, int responses)
     {
@@ -48,7 +50,7 @@ public sealed class ResponseSlotTests
         IStateMachine restored = new Office();
         restored.Restore(_office.SnapshotOf());
 
-        Assert.Equal("\02"u8, restored.Run(Use(1), Start + 60_000, format: 3, session: 2));
+        Assert.Equal("\02"u8, restored.Run(Use(1), Start + 60_000, session: 2));
     }
 
     [Fact]
@@ -69,21 +71,12 @@ public sealed class ResponseSlotTests
     {
         for (byte use = 0; use < 3; use++)
         {
-            _office.Run(Use(use), grant: Grant("api", authority: 1), format: 3);
-            _office.Run(Use(use), grant: Grant("api", authority: 2), format: 3);
+            _office.Run(Use(use), grant: Grant("api", authority: 1));
+            _office.Run(Use(use), grant: Grant("api", authority: 2));
         }
 
-        Assert.Equal("\05"u8, _office.Run(Use(2), grant: Grant("api", authority: 1), format: 3));
+        Assert.Equal("\05"u8, _office.Run(Use(2), grant: Grant("api", authority: 1)));
         Assert.Equal(2, Responses);
-    }
-
-    [Fact]
-    public void Format_2_has_no_slots_and_its_responses_survive_the_move()
-    {
-        _office.Run(Use(0), format: 2);
-        _office.Run(Use(1), format: 2);
-
-        Assert.Equal("\01"u8, Run(Use(0)));
     }
 
     [Fact]
@@ -93,15 +86,15 @@ public sealed class ResponseSlotTests
         Run(Use(1, "Reject", $$"""{"why":"{{new string('a', 500)}}"}"""));
         Run(Use(2));
 
-        _office.Run(Envelope.Tick, Start + 70_000, format: 3);
+        _office.Run(Envelope.Tick, Start + 70_000);
 
         Assert.Equal("cjj", _office.OwnEntriesOf());
     }
 
-    private static byte[] Use(byte number, string name = "Order", string json = """{"prices":{},"tags":[]}""") =>
+    internal static byte[] Use(byte number, string name = "Order", string json = """{"prices":{},"tags":[]}""") =>
         Envelope.Command(RequestKind.Command, [0xff, .. new byte[14], number], Start, Call(name, json));
 
-    private byte[] Run(byte[] command, int session = 1) => _office.Run(command, format: 3, session: session);
+    private byte[] Run(byte[] command, int session = 1) => _office.Run(command, session: session);
 
     /// <summary>Lets the first command time out before it has run. It poses as the client itself, which uses slots.</summary>
     public class Delaying : DispatchProxy

@@ -24,7 +24,7 @@ public sealed class RightsTests
     [Fact]
     public async Task In_memory_a_hostile_member_achieves_nothing()
     {
-        var chain = new InMemoryClient(new RunTwice(() => new Accounts()));
+        var chain = new InMemoryClient(new RunTwice(() => new Accounts())) { Version = 1 };
 
         await PlayAsync(chain.As("alpha"), chain.As("beta"), chain.As("gamma"));
     }
@@ -80,6 +80,7 @@ public sealed class RightsTests
     [Theory]
     [InlineData(1, "nobody")]
     [InlineData(2, "api")]
+    [InlineData(Latest.Format, "api")]
     public async Task A_query_without_consensus_knows_its_caller_from_format_2(int format, string name)
     {
         var chain = new InMemoryClient(new Naming()) { TypedFormat = format };
@@ -91,7 +92,7 @@ public sealed class RightsTests
     [Fact]
     public async Task A_stream_over_http_shows_what_the_grant_of_its_host_may_see()
     {
-        var chain = new InMemoryClient(new Accounts());
+        var chain = new InMemoryClient(new Accounts()) { Version = 1 };
         await PlayAsync(chain.As("alpha"), chain.As("beta"), chain.As("gamma"));
         await using var host = await WebHost.StartAsync(chain.As("beta"), types: new Accounts());
         using var stream = new StreamReader(await host.Http.GetStreamAsync("/changes?after=0").Soon());

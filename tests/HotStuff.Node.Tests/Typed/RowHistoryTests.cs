@@ -7,17 +7,23 @@ namespace HotStuff.Typed.Tests;
 
 public sealed class RowHistoryTests
 {
-    [Fact]
-    public void The_feed_is_searched_across_slices_and_shows_changes_that_may_have_written_the_row()
+    [Theory]
+    [InlineData(3)]
+    [InlineData(Latest.Format)]
+    public void The_feed_is_searched_across_slices_and_shows_changes_that_may_have_written_the_row(int format)
     {
-        var chain = new ClubChain(new Shelves());
+        var chain = new ClubChain(new Shelves(), format);
         foreach (var shelve in new Shelve[] { new(1, 3, 1), new(7, 1, 900_000), new(7, 1, 900_000), new(7, 2, 600_000), new(2, 1, 0), new(2, 1, 300_000) })
             chain.Send(shelve);
         var request = new ViewRequest(InspectedView.History, Limit: 2) { Rows = new("shelves") { Key = "2" } };
 
         Assert.Equal(["6 "], NextPage());
-        Assert.Equal(["""5 [{"table":"shelves","key":2,"row":null}]""", "4 "], NextPage());
-        Assert.Equal(["""1 [{"table":"shelves","key":2,"row":"a"}]"""], NextPage());
+        var rest = NextPage().ToList();
+        rest.AddRange(request.Cursor is null ? [] : NextPage());
+
+        // Before format 5, the feed lacks the rows of a large change.
+        string[] unknown = format < 5 ? ["4 "] : [];
+        Assert.Equal(["""5 [{"table":"shelves","key":2,"row":null}]""", .. unknown, """1 [{"table":"shelves","key":2,"row":"a"}]"""], rest);
         Assert.Null(request.Cursor);
 
         IEnumerable<string> NextPage()
@@ -43,6 +49,7 @@ public sealed class RowHistoryTests
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
+    [InlineData(Latest.Format)]
     public void An_execution_shows_the_writes_that_the_feed_lacks(int format)
     {
         var (chain, history) = (new ClubChain(new MigratingClub(), format), new List<JsonObject>());

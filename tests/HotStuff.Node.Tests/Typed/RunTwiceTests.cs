@@ -28,7 +28,7 @@ public sealed class RunTwiceTests
     [Fact]
     public void A_command_allocates_no_more_in_a_large_state()
     {
-        var chain = new ClubChain(new RunTwice(() => new Club()), format: Consensus.ProtocolLimits.LatestTypedFormat, quota: 1 << 30);
+        var chain = new ClubChain(new RunTwice(() => new Club()), quota: 1 << 30);
         chain.Send(new Enroll(0, 1));
         var small = Allocated();
         chain.Send(new Enroll(0, 10_000));

@@ -9,8 +9,8 @@ namespace HotStuff.Typed.Tests;
 /// <summary>JSON that .NET 11 reads or writes unlike .NET 10. The formats that have run on .NET 10 keep its results.</summary>
 public sealed class RuntimeVersionTests
 {
-    private const string Long = "2.9802322387695312E-08";
-    private const string Short = "2.980232238769531E-08";
+    internal const string Long = "2.9802322387695312E-08";
+    internal const string Short = "2.980232238769531E-08";
 
     [Theory]
     [InlineData("2027-03-01T24:00:00Z")]
@@ -44,15 +44,9 @@ public sealed class RuntimeVersionTests
     }
 
     [Theory]
-    [InlineData(Long, Short)]
-    [InlineData("-2.98023223876953125e-8", $"-{Short}")]
-    [InlineData("4.1045368012983762E-289", "4.104536801298376E-289")]
-    [InlineData("1.4901161193847656E-08", "1.4901161193847656E-08")]
-    public void Before_format_5_two_powers_of_two_are_stored_and_returned_with_a_digit_less(string sent, string written) =>
-        AssertEchoes("number", sent, written, formats: [1, 2, 3, 4]);
-
-    [Fact]
-    public void Format_5_stores_and_returns_them_exactly() => AssertEchoes("number", Long, Long, formats: [5]);
+    [InlineData(5)]
+    [InlineData(Latest.Format)]
+    public void From_format_5_two_powers_of_two_are_stored_and_returned_exactly(int format) => AssertEchoes("number", Long, Long, [format]);
 
     [Theory]
     [InlineData(typeof(double?), "#")]
@@ -78,11 +72,11 @@ public sealed class RuntimeVersionTests
     public void A_collection_that_is_also_a_read_only_set_is_read() => AssertEchoes("tags", "[2,1]", "[2,1]");
 
     /// <summary>Expects a member's JSON in the response and in the row; null for a command that is not understood.</summary>
-    private static void AssertEchoes(string member, string json, string? expected, int[]? formats = null)
+    internal static void AssertEchoes(string member, string json, string? expected, IEnumerable<int>? formats = null)
     {
         var command = Machines.Command(1, nameof(Put), $"{{\"{member}\":{json}}}");
         string[] rows = expected is null ? [] : [$"{{\"{member}\":{expected}}}"];
-        foreach (var format in formats ?? [1, 2, 3, 4, 5])
+        foreach (var format in formats ?? Enumerable.Range(1, Latest.Format))
         {
             var machine = new Echo();
 
@@ -91,11 +85,11 @@ public sealed class RuntimeVersionTests
         }
     }
 
-    private sealed record Put(
+    internal sealed record Put(
         DateTimeOffset? Time, Dictionary<DateTimeOffset, int>? ByTime, Version? Version, Dictionary<Version, int>? ByVersion, Tags? Tags,
         double? Number) : ICommand<Put>;
 
-    private sealed class Echo : TypedStateMachine
+    internal sealed class Echo : TypedStateMachine
     {
         private readonly Table<int, Put> _rows = new("t");
 
@@ -118,7 +112,7 @@ public sealed class RuntimeVersionTests
 
     private sealed class Daily : Series;
 
-    private sealed class Tags : ICollection<int>, IReadOnlySet<int>
+    internal sealed class Tags : ICollection<int>, IReadOnlySet<int>
     {
         private readonly HashSet<int> _items = [];
 

@@ -10,7 +10,10 @@ public sealed class SnapshotIntervalTests
     [InlineData(true, 2, 502, false)]
     [InlineData(true, 1, 4_000, false)]
     [InlineData(false, 2, 4_000, false)]
-    public void Only_a_typed_command_of_format_2_counts_128_bytes_more(bool isTyped, int format, int commands, bool isDue)
+    [InlineData(true, Latest.Format, 505, true)]
+    [InlineData(true, Latest.Format, 502, false)]
+    [InlineData(false, Latest.Format, 4_000, false)]
+    public void From_format_2_a_typed_command_counts_128_bytes_more(bool isTyped, int format, int commands, bool isDue)
     {
         var limits = Formats.Default.Limits with { SnapshotBytes = 64 * 1024, TypedFormat = format };
         var state = new ReplicatedState(isTyped ? new Old.Shop() : new KeyValueStore(), limits);

@@ -18,7 +18,7 @@ public sealed class StoredResponseTests
     [InlineData("Ring", """{"name":"","bytes":0}""")]
     public void Garbage_and_denials_are_not_stored(string name, string json)
     {
-        _office.Run(Envelope.Tick, format: 2);
+        _office.Run(Envelope.Tick);
         var before = _office.SnapshotOf();
 
         Assert.Equal(AnswerKind.NotStored, Send(name, json));
@@ -48,23 +48,23 @@ public sealed class StoredResponseTests
 
         var later = Start + (25 * 3_600_000);
         for (var tick = 0; tick < 100; tick++)
-            _office.Run(Envelope.Tick, later, format: 2);
+            _office.Run(Envelope.Tick, later);
         Assert.DoesNotContain(_office.EntriesOf(), entry => entry.Key is [0, (byte)'s' or (byte)'u' or (byte)'e', ..]);
-        Assert.Equal((byte)AnswerKind.Answer, _office.Run(Command(0, "Order", Order, later), later, format: 2)[0]);
+        Assert.Equal((byte)AnswerKind.Answer, _office.Run(Command(0, "Order", Order, later), later)[0]);
     }
 
     [Fact]
     public void The_response_of_an_unnamed_command_is_one_entry_until_a_minute_after_its_deadline()
     {
         byte[] late = Command(1, "Order", Order, Start + 9), early = Command(2, "Order", Order, Start);
-        _office.Run(late, format: 2);
-        _office.Run(early, format: 2);
+        _office.Run(late);
+        _office.Run(early);
         Assert.Equal("cggjju", _office.OwnEntriesOf());
 
-        Assert.Equal("\02"u8, _office.Run(early, Start + 60_000, format: 2, session: 2));
-        Assert.Equal((byte)AnswerKind.OutOfTime, _office.Run(early, Start + 60_001, format: 2)[0]);
-        Assert.Equal("\01"u8, _office.Run(late, Start + 60_009, format: 2));
-        _office.Run(Envelope.Tick, Start + 60_010, format: 2);
+        Assert.Equal("\02"u8, _office.Run(early, Start + 60_000, session: 2));
+        Assert.Equal((byte)AnswerKind.OutOfTime, _office.Run(early, Start + 60_001)[0]);
+        Assert.Equal("\01"u8, _office.Run(late, Start + 60_009));
+        _office.Run(Envelope.Tick, Start + 60_010);
         Assert.Equal("cjj", _office.OwnEntriesOf());
     }
 
@@ -73,9 +73,9 @@ public sealed class StoredResponseTests
     {
         var command = Command(1, "Order", Order);
 
-        Assert.Equal("\01"u8, _office.Run(command, grant: Grant("ann"), format: 2));
-        Assert.Equal("\02"u8, _office.Run(command, grant: Grant("bob"), format: 2));
-        Assert.Equal("\01"u8, _office.Run(command, grant: Grant("ann"), format: 2));
+        Assert.Equal("\01"u8, _office.Run(command, grant: Grant("ann")));
+        Assert.Equal("\02"u8, _office.Run(command, grant: Grant("bob")));
+        Assert.Equal("\01"u8, _office.Run(command, grant: Grant("ann")));
     }
 
     [Fact]
@@ -93,13 +93,13 @@ public sealed class StoredResponseTests
     {
         var named = Command(1, "Order", Order, isNamed: true);
 
-        Assert.Equal("\01"u8, _office.Run(named, grant: Grant("api", authority: 1), format: 2));
-        Assert.Equal("\02"u8, _office.Run(named, grant: Grant("api", authority: 2), format: 2));
-        Assert.Equal("\01"u8, _office.Run(named, grant: Grant("api", authority: 1), format: 2));
+        Assert.Equal("\01"u8, _office.Run(named, grant: Grant("api", authority: 1)));
+        Assert.Equal("\02"u8, _office.Run(named, grant: Grant("api", authority: 2)));
+        Assert.Equal("\01"u8, _office.Run(named, grant: Grant("api", authority: 1)));
 
-        _office.Run(Command(2, "Reject", """{"why":"stolen"}"""), format: 2);
-        Assert.Equal("\03"u8, _office.Run(Command(2, "Order", Order), format: 2));
-        Assert.Equal("\03"u8, _office.Run(Command(2, "Order", Order), format: 2));
+        _office.Run(Command(2, "Reject", """{"why":"stolen"}"""));
+        Assert.Equal("\03"u8, _office.Run(Command(2, "Order", Order)));
+        Assert.Equal("\03"u8, _office.Run(Command(2, "Order", Order)));
     }
 
     [Fact]
@@ -122,7 +122,7 @@ public sealed class StoredResponseTests
         Assert.Equal(AnswerKind.Answer, Print("""{"pages":3,"encoding":1}"""));
         Assert.Equal(AnswerKind.RequestReused, Print("""{"encoding":1,"pages":3}"""));
 
-        AnswerKind Print(string json) => (AnswerKind)machine.Run(Command(1, nameof(Print), json, isNamed: true), format: 4)[0];
+        AnswerKind Print(string json) => (AnswerKind)machine.Run(Command(1, nameof(Print), json, isNamed: true))[0];
     }
 
     [Fact]
@@ -181,29 +181,8 @@ public sealed class StoredResponseTests
         Assert.Contains("is:  1 timer Ring -> String", difference.Message, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_migration_keeps_rows_timers_stored_responses_and_positions()
-    {
-        var clock = new TestClock();
-        var chain = new InMemoryClient(new RunTwice(() => new Old.Shop()), clock: clock) { TypedFormat = 1 };
-        var shop = new TypedClient(chain);
-        await shop.SendAsync(new Old.Stock("чай", 1), "first");
-        await shop.SendAsync(new Old.Hold("чай", 10));
-        var position = (await shop.ChangesAsync().FirstAsync().Soon()).Position;
-
-        chain.TypedFormat = 2;
-        clock.Advance(TimeSpan.FromHours(23));
-
-        Assert.Equal(1, (await shop.SendAsync(new Old.Stock("чай", 1), "first")).Count);
-        Assert.Equal(RefusalKind.RequestReused, await shop.SendAsync(new Old.Stock("чай", 2), "first").RefusalAsync());
-        var changes = await shop.ChangesAfterAsync(position).Take(2).ToListAsync().Soon();
-        Assert.Equal([("Hold", null), ("Release", 1)], changes.Select(one => (one.Name, one.Version)));
-        clock.Advance(TimeSpan.FromHours(2));
-        Assert.Equal(2, (await shop.SendAsync(new Old.Stock("чай", 1), "first")).Count);
-    }
-
     private AnswerKind Send(string name, string json, ClientGrant? grant = null, int session = 1) =>
-        (AnswerKind)_office.Run(Command(++_requests, name, json, isNamed: true), grant: grant, format: 2, session: session)[0];
+        (AnswerKind)_office.Run(Command(++_requests, name, json, isNamed: true), grant: grant, session: session)[0];
 
     private sealed record Print : ICommand<int>
     {

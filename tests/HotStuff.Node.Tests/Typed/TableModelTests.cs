@@ -45,6 +45,7 @@ public sealed class TableModelTests
         private static readonly TableIndex<int?, Row> Codes = TableIndex.Many("codes", (Row row) => row.Codes, unique: true);
         private static readonly TableIndex<(string?, TKey), Row> Words = TableIndex.Many("words", (Row row) => row.Words);
 
+        private readonly int _format = Latest.Format - (seed / 2 % Latest.Format);
         private readonly Random _random = new(seed);
         private readonly Table<TKey, Row> _table = new("rows", Link, Number, Name, Links, Codes, Words);
         private Dictionary<TKey, Row> _model = [];
@@ -59,7 +60,7 @@ public sealed class TableModelTests
                 failure ??= Record.Exception(Operate);
                 return isRolledBack;
             });
-            await using var chain = new InMemoryClient(machine) { TypedFormat = 4 - (seed / 2 % 4) };
+            await using var chain = new InMemoryClient(machine) { TypedFormat = _format };
             using var disk = isOnDisk ? new StateOnDisk(machine) : null;
             var client = new TypedClient(chain);
             for (; request < Requests && failure is null; request++)
@@ -138,6 +139,7 @@ public sealed class TableModelTests
         private void Compare<TOrder>(TableRange<TOrder, TKey, Row> range, Func<TKey, Row, object?[]> keysOf, bool hasMany = false)
         {
             var (bounds, filters, sign) = (new List<Predicate<object>>(), new List<Func<TKey, Row, bool>>(), 1);
+            var mayBeWithin = true;
             for (var steps = _random.Next(5); steps > 0; steps--)
             {
                 if (OneIn(3))
@@ -145,7 +147,7 @@ public sealed class TableModelTests
                 else if (OneIn(4))
                     filters.Add(Filter(ref range));
                 else
-                    bounds.Add(Narrow(ref range, [.. (OneIn(4) ? All() : After(null)).Select(entry => (TOrder)entry.Order)]));
+                    bounds.Add(Narrow(ref range, ref mayBeWithin, [.. (OneIn(4) ? All() : After(null)).Select(entry => (TOrder)entry.Order)]));
             }
 
             Same(Listed(null).Select(entry => entry.Row), range);
@@ -207,12 +209,14 @@ public sealed class TableModelTests
             return Condition;
         }
 
-        /// <summary>Returns the model's filter. Every Within starts at the key's first part, as it has in stored blocks.</summary>
-        private Predicate<object> Narrow<TOrder>(ref TableRange<TOrder, TKey, Row> range, List<TOrder> used)
+        /// <summary>Returns the model's filter. Before format 5, a second Within is allowed, and starts at the first part.</summary>
+        private Predicate<object> Narrow<TOrder>(ref TableRange<TOrder, TKey, Row> range, ref bool mayBeWithin, List<TOrder> used)
         {
             var (a, b) = (Any(used), Any(used));
             var parts = LeadingOf(a!);
-            (TableRange<TOrder, TKey, Row> Range, Predicate<object> Filter) next = _random.Next(parts is [] ? 4 : 7) switch
+            var kind = _random.Next(parts is [] || !mayBeWithin ? 4 : 7);
+            mayBeWithin &= kind < 4 || _format < 5;
+            (TableRange<TOrder, TKey, Row> Range, Predicate<object> Filter) next = kind switch
             {
                 0 => (range.EqualTo(a), key => key.Equals(a)),
                 1 => (range.From(a), key => KeyOrder.Compare(key, a) >= 0),

@@ -82,6 +82,8 @@ public sealed class TableTests
     [InlineData(1, 65, false)]
     [InlineData(2, 64, true)]
     [InlineData(2, 65, false)]
+    [InlineData(Latest.Format, 64, true)]
+    [InlineData(Latest.Format, 65, false)]
     public void A_row_is_stored_only_if_it_is_shallow_enough_to_be_read(int format, int depth, bool isStored)
     {
         var nested = JsonElement.Parse(new string('[', depth - 1) + new string(']', depth - 1));

@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using HotStuff.Crypto;
 
 namespace HotStuff.Typed.Tests;
@@ -77,6 +75,7 @@ public sealed class VersionStartTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
+    [InlineData(Latest.Format)]
     public void A_migration_rolls_back_and_lists_the_rows_for_which_it_throws_and_migrates_the_others(int format)
     {
         var chain = Upgrading(new PickyClub(), rows: 35, format);
@@ -93,6 +92,7 @@ public sealed class VersionStartTests
     [Theory]
     [InlineData(1)]
     [InlineData(4)]
+    [InlineData(Latest.Format)]
     public void A_write_that_an_index_rejects_in_Begin_rolls_back_its_rows_and_timers_and_the_version_begins(int format)
     {
         var chain = Upgrading(new SeedingClub(), rows: 3, format);
@@ -106,7 +106,8 @@ public sealed class VersionStartTests
     [Theory]
     [InlineData(3)]
     [InlineData(4, "2 index inverse indexed 0", "2 index name indexed 2000", "2 read indexed -1", "2 read migrated -1")]
-    public void Typed_format_4_lists_the_rows_that_a_new_version_cannot_read_or_index(int format, params string[] expected)
+    [InlineData(Latest.Format, "2 index inverse indexed 0", "2 index name indexed 2000", "2 read indexed -1", "2 read migrated -1")]
+    public void From_format_4_the_rows_that_a_new_version_cannot_read_or_index_are_listed(int format, params string[] expected)
     {
         var chain = new ClubChain(new Sizes(), format: 3);
         foreach (var size in (int[])[-1, 0, 1, 2, 2000])
@@ -121,7 +122,7 @@ public sealed class VersionStartTests
     [Fact]
     public void The_list_follows_the_writes_while_an_index_is_built()
     {
-        var chain = Upgrading(new SlowClub(), rows: 100, format: 4);
+        var chain = Upgrading(new SlowClub(), rows: 100);
 
         chain.Send(new Enroll(0, 3, new string('x', 1_100)));
         chain.Send(new Enroll(0, 1));
@@ -147,7 +148,7 @@ public sealed class VersionStartTests
     {
         var club = new PickyClub();
         Upgrading(club, rows: 35);
-        var next = new CommandContext { Height = new(2), Version = 2, TypedFormat = 2 };
+        var next = new CommandContext { Height = new(2), Version = 2, TypedFormat = Latest.Format };
 
         Assert.Throws<KeyNotFoundException>(() => ((IVersionedMachine)club).StepTowardsVersion(next));
     }
@@ -155,7 +156,7 @@ public sealed class VersionStartTests
     [Fact]
     public async Task A_test_in_memory_fails_once_with_the_exception_of_a_migration()
     {
-        await using var client = new InMemoryClient(new PickyClub());
+        await using var client = new InMemoryClient(new PickyClub()) { Version = 1 };
         var club = new TypedClient(client);
         await club.SendAsync(new Enroll(0, 35));
         client.Version = 2;
@@ -164,62 +165,14 @@ public sealed class VersionStartTests
         Assert.Equal(2, await club.SendAsync(new Enroll(0, 0)));
     }
 
-    [Fact]
-    public void Typed_format_2_begins_a_version_in_one_block()
-    {
-        var chain = Upgrading(new MigratingClub(), rows: 35, format: 2);
-
-        Assert.Equal("3500", chain.Run(ClubChain.QueryOf(new SumFees())));
-        Assert.Equal(35, chain.Machine.ChangesOf()[^1].Rows!.Count);
-    }
-
-    /// <summary>Version 0.3.0 computed the digests.</summary>
-    [Theory]
-    [InlineData(1, "4a934597e2f33795a109934a3fc8f31042f1d5747b64d71683abce3dab980a98")]
-    [InlineData(2, "400df242f94fd5a3dfa4d66d080363c5fefa8ce685efb6f574c36658871d79d2")]
-    public void Earlier_formats_keep_the_released_state_for_new_indexes_absent_lists_and_null_keys(int format, string digest)
-    {
-        var chain = Upgrading(new SlowClub(), rows: 35, format);
-
-        chain.Send(new RaiseFee(1));
-        chain.Send(new CountTags(1));
-        chain.Run(ClubChain.QueryOf(new FindMail(null)));
-
-        Assert.Equal(digest, Convert.ToHexStringLower(chain.State.Digest().ToArray()));
-    }
-
-    /// <summary>Replicas with another digest diverge from those of 0.4.0, so a change needs a new typed format.</summary>
-    [Theory]
-    [InlineData(null, "af930945c90f6db7b73fbf449a7d6fcd")]
-    [InlineData(1L << 20, "41f3fb9e0c5b9277118940de65f1d36a")]
-    public void Typed_format_3_keeps_its_state_after_each_block_with_responses_quotas_and_a_version_that_begins_in_steps(long? quota, string digest)
-    {
-        var (chain, states) = (new ClubChain(new MigratingClub(), quota: quota), new List<byte>());
-        byte[] slot = [0xff, .. new byte[Envelope.IdBytes - 1]];
-
-        Note(chain.Send(new Enroll(0, 35), key: 1));
-        Note(chain.Send(new Enroll(50, 1, Seconds: 5)));
-        foreach (var id in (byte[][])[slot, SlotId.After(slot)!, new byte[Envelope.IdBytes]])
-            Note(chain.Run(Envelope.Command(RequestKind.Command, id, Machines.Start + 60_000, Envelope.Call(new RaiseFee(1), TypedJson.Latest))));
-        chain.Enter(version: 2);
-        for (var block = 0; block < 10; block++)
-            Note(chain.Run(Envelope.Tick));
-        Note(chain.Send(new CountTags(1)));
-        Note(chain.Send(new Expel(2)));
-        Note(chain.Run(ClubChain.QueryOf(new FindMail(null))));
-
-        Assert.Equal("2", chain.Send(new Enroll(0, 0)));
-        Assert.Equal(digest, Convert.ToHexStringLower(SHA256.HashData([.. states]), 0, 16));
-
-        void Note(string response) => states.AddRange([.. Encoding.UTF8.GetBytes(response), .. chain.State.Digest().ToArray()]);
-    }
-
     [Theory]
     [InlineData(2, 2, null, 2)]
     [InlineData(2, 2, 3, 3)]
     [InlineData(2, 1, null, 2)]
     [InlineData(1, 2, null, 1)]
     [InlineData(1, 2, 3, 3)]
+    [InlineData(2, 2, Latest.Format, Latest.Format)]
+    [InlineData(Latest.Format, 2, null, Latest.Format)]
     public void A_draft_of_a_new_version_keeps_the_typed_format_unless_asked_and_warns_of_an_old_one(int format, int version, int? asked, int expected)
     {
         var current = FirstEpoch(format);
@@ -239,16 +192,15 @@ public sealed class VersionStartTests
         await using var cluster = await TestCluster.CreateAsync<MigratingClub>(new()
         {
             Chain = new ChainOptions { StateMachineVersion = 1 },
-            TypedFormat = 3,
             Replicas = 1,
             Configure = (_, host) => host.Configuration["HotStuff:State:Store"] = "disk",
         });
         var club = new TypedClient(cluster.Client) { Patience = Eventually.Deadline };
         await club.SendAsync(new Enroll(0, 35));
         await cluster.KillAsync(0);
-        string Rehearse(Club next) => Rehearsal.Check(new Club(), next, cluster.GenesisFile, cluster.DataDirectoryOf(0));
+        string Rehearse(Club next) => Rehearsal.Check(new SlowClub(), next, cluster.GenesisFile, cluster.DataDirectoryOf(0));
 
-        Assert.Matches(@"\nversion 2 begins in 7 blocks of typed format 3: .* requests wait for 3 of the blocks$", Rehearse(new MigratingClub()));
+        Assert.Matches($@"\nversion 2 begins in 7 blocks of typed format {Latest.Format}: .* requests wait for 3 of the blocks$", Rehearse(new MigratingClub()));
         Assert.Contains(
             "the start of version 2: the new program fails: KeyNotFoundException",
             Assert.Throws<TestKitException>(() => Rehearse(new BrokenClub())).Message,
@@ -275,9 +227,9 @@ public sealed class VersionStartTests
     private static EpochConfiguration FirstEpoch(int format) => EpochConfiguration.Of(
         KeyGenerator.CreateInAnyFormat("club", 1, new() { Limits = new() { TypedFormat = format } }).Genesis);
 
-    private static ClubChain Upgrading(IStateMachine club, int rows, int format = 3)
+    internal static ClubChain Upgrading(IStateMachine club, int rows, int format = Latest.Format)
     {
-        var chain = new ClubChain(club, Math.Min(format, 2));
+        var chain = new ClubChain(club, format == Latest.Format ? format : Math.Min(format, 2));
         chain.Send(new Enroll(0, rows));
         chain.Enter(version: 2, format);
         return chain;
@@ -337,7 +289,7 @@ public sealed class VersionStartTests
         }
     }
 
-    private sealed class BrokenClub : Club
+    private sealed class BrokenClub : SlowClub
     {
         protected override void Begin(int version)
         {

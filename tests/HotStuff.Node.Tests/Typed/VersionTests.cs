@@ -16,7 +16,7 @@ public sealed class VersionTests
     [Fact]
     public async Task Later_members_values_and_commands_begin_with_their_version()
     {
-        await using var client = new InMemoryClient(new RunTwice(() => new New.Shop()));
+        await using var client = new InMemoryClient(new RunTwice(() => new New.Shop())) { Version = 1 };
         var shop = new TypedClient(client);
         Assert.Null((await shop.SendAsync(new New.Stock("tea", 5))).Price);
         await shop.SendAsync(new New.Hold("tea", 100));
@@ -61,39 +61,6 @@ public sealed class VersionTests
         Assert.Contains("was: 1 command OpenLot", difference.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>These bytes are in every user's state. A change here splits chains during an upgrade of the library.</summary>
-    [Theory]
-    [InlineData(1)]
-    [InlineData(2)]
-    public void The_stored_formats_are_stable(int format)
-    {
-        var shop = new Old.Shop();
-        byte[][] commands =
-        [
-            Envelope.Command(
-                RequestKind.NamedCommand, new byte[16], Start, Envelope.Call(new Old.Stock("tée", 2, Note: "<ü>"), TypedJson.Latest, format == 2 ? JsonText.Utf8 : JsonText.Escaped)),
-            Command(1, "Hold", """{"item":"tée","seconds":5}"""),
-            Command(2, "Stock", """{"item":"","count":1001}"""),
-            Command(3, "Stock", """{"item":"","count":13}"""),
-            Command(3, "Stock", "{}"),
-            Command(4, "Stock", "{}"),
-            Command(5, "Stock", "{}", deadline: Start - 1),
-            Command(6, "Stock", "{}", deadline: 0),
-            [(byte)RequestKind.Query, .. Call("Look", """{"item":"jam"}""")],
-            Envelope.Tick,
-        ];
-        var lines = commands.Select(command => $"{Text(command)} -> {Text(shop.Run(command, format: format))}").ToList();
-        lines.AddRange(shop.EntriesOf().Select(entry => $"{Text(entry.Key)} = {Text(entry.Value)}"));
-        var keys = new OneTable<(int, bool, DateOnly, DateTimeOffset, Problem), (decimal, double, TimeSpan, byte[])>(rows =>
-            rows[(-2, true, new DateOnly(2030, 1, 2), DateTimeOffset.UnixEpoch, Problem.SoldOut)] = (1.50m, 0.1, TimeSpan.FromHours(1), [1]));
-        keys.Run(Command(1, "Do", "{}"), grant: Grant("ann", authority: 7), format: format);
-        lines.AddRange(keys.EntriesOf().Where(entry => format == 2 || entry.Key[0] != 0).Select(entry => $"{Text(entry.Key)} = {Text(entry.Value)}"));
-
-        Assert.Equal(Checkout.Read($"tests/HotStuff.Node.Tests/Typed/format-{format}.txt").Split('\n', StringSplitOptions.RemoveEmptyEntries), lines);
-
-        static string Text(byte[] bytes) => string.Concat(bytes.Select(one => one is > 32 and < 127 ? $"{(char)one}" : $"%{one:x2}"));
-    }
-
     private static void Compare(int seed, int commands)
     {
         var random = new Random(seed);
@@ -113,8 +80,8 @@ public sealed class VersionTests
                 command[random.Next(command.Length)] = (byte)random.Next(256);
             command = random.Next(20) == 0 ? command[..random.Next(command.Length)] : command;
 
-            // The chain is migrated halfway.
-            var format = i < commands / 2 ? 1 : 2;
+            // The chain is migrated twice.
+            var format = i < commands / 3 ? 1 : i < 2 * commands / 3 ? 2 : Latest.Format;
             var answer = old.Run(command, time, i, format: format);
             Assert.True(answer.AsSpan().SequenceEqual(next.Run(command, time, i, format: format)), $"seed {seed}, command {i}: {Encoding.UTF8.GetString(command)}");
             kinds.Add((AnswerKind)answer[0]);

@@ -17,16 +17,6 @@ public sealed class WrapperTests
     public async Task Text_that_fits_only_as_UTF_8_passes_every_kind_of_wrapper(string kind) =>
         Assert.Equal(12_000, await Connect(kind).SendAsync(new Note(new string('ж', 12_000))));
 
-    [Theory]
-    [MemberData(nameof(Kinds))]
-    public async Task In_format_1_a_retry_through_a_wrapper_has_the_bytes_of_the_first_attempt(string kind)
-    {
-        _chain.TypedFormat = 1;
-        await new TypedClient(_chain).SendAsync(new Note("ж"), "one");
-
-        Assert.Equal(1, await Connect(kind).SendAsync(new Note("ж"), "one"));
-    }
-
     [Fact]
     public async Task A_forwarding_wrapper_passes_on_the_typed_format()
     {
@@ -47,7 +37,7 @@ public sealed class WrapperTests
 
     public sealed record Note(string Text) : ICommand<int>;
 
-    private sealed class Notes : TypedStateMachine
+    internal sealed class Notes : TypedStateMachine
     {
         private readonly Table<int, string> _notes = new("notes");
 

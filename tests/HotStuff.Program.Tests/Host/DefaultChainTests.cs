@@ -176,7 +176,7 @@ public sealed class DefaultChainTests : IDisposable
 
     [Fact]
     public void The_library_creates_no_chain_in_an_old_format() => Assert.All<ProtocolLimits>(
-        [ProtocolLimits.Oldest, new() { BatchDigests = false }, new() { TypedFormat = 5 }],
+        [ProtocolLimits.Oldest, new() { BatchDigests = false }, new() { TypedFormat = Latest.Format - 1 }],
         limits => Assert.Contains(
             "old format",
             Assert.Throws<ConfigurationProblemException>(() => KeyGenerator.Create("test", 4, new() { Limits = limits })).Message,

@@ -74,7 +74,7 @@ public sealed class MachineNameTests : IDisposable
 
     [Fact]
     public void A_chain_before_typed_format_3_cannot_name_its_state_machine() => Assert.Contains(
-        "add --typed-format 6", new Consensus.ProtocolLimits { StateMachine = "shop", TypedFormat = 2 }.Problem(), StringComparison.Ordinal);
+        $"add --typed-format {Latest.Format}", new Consensus.ProtocolLimits { StateMachine = "shop", TypedFormat = 2 }.Problem(), StringComparison.Ordinal);
 
     [Theory]
     [InlineData(typeof(Shop), "shop")]

@@ -13,7 +13,7 @@ public sealed class TestConventionTests
         "WarmUp.cs",
         // Tests of old formats.
         "ClientCommandTests.cs", "ConnectTests.cs", "EpochSubmissionTests.cs", "FakeCluster.cs", "GenesisTests.cs",
-        "PrintedStepTests.cs", "VersionStartTests.cs",
+        "OldPrintedStepTests.cs", "UnsignedChain.cs", "VersionStartTests.cs",
     ];
 
     private static readonly (string Name, string Text)[] Sources =

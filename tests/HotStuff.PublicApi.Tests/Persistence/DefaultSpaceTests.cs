@@ -50,7 +50,7 @@ public sealed class DefaultSpaceTests
         var chain = new InMemoryClient(new EventStore()) { TypedFormat = 4 };
         await using App old = new(chain.As("alpha"), Bare), upgraded = new(chain.As("alpha"));
         await (await old.RecoverAsync("a")).PersistAsync("event");
-        chain.TypedFormat = 5;
+        chain.TypedFormat = Latest.Format;
         Assert.Equal(["event"], (await upgraded.RecoverAsync("a")).Events);
 
         chain.As("beta");

@@ -55,6 +55,7 @@ public sealed class LeaseTests
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
+    [InlineData(Latest.Format)]
     public async Task Calls_take_effect_in_their_order_although_the_first_is_slow(int format)
     {
         _chain.TypedFormat = format;
@@ -73,6 +74,7 @@ public sealed class LeaseTests
     [Theory]
     [InlineData(2, 5)]
     [InlineData(3, 0)]
+    [InlineData(Latest.Format, 0)]
     public Task An_acquire_that_runs_after_its_release_does_not_keep_the_lease(int format, int seconds) => Task.Run(async () =>
     {
         _chain.TypedFormat = format;

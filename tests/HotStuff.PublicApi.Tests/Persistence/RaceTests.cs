@@ -33,6 +33,7 @@ public sealed class RaceTests : IAsyncLifetime
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
+    [InlineData(Latest.Format)]
     public async Task The_snapshot_that_was_saved_last_wins_over_a_clock_that_was_ahead_and_over_a_delayed_copy(int format)
     {
         _chain.TypedFormat = format;
@@ -62,6 +63,9 @@ public sealed class RaceTests : IAsyncLifetime
     [InlineData(3, "Snapshots")]
     [InlineData(3, "End")]
     [InlineData(3, "Page")]
+    [InlineData(Latest.Format, "Snapshots")]
+    [InlineData(Latest.Format, "End")]
+    [InlineData(Latest.Format, "Page")]
     public async Task A_recovery_fails_if_another_actor_replaces_its_events_by_a_snapshot(int format, string after)
     {
         _chain.TypedFormat = format;
@@ -80,6 +84,7 @@ public sealed class RaceTests : IAsyncLifetime
     [Theory]
     [InlineData(2)]
     [InlineData(3)]
+    [InlineData(Latest.Format)]
     public async Task A_recovery_waits_for_a_deletion_in_flight_but_a_write_does_not(int format)
     {
         _chain.TypedFormat = format;

@@ -116,47 +116,6 @@ public sealed class PrivateValueTests : IAsyncLifetime
         }
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task In_format_5_a_value_in_a_json_document_is_kept_and_only_its_sender_can_put_it_there(bool hasWebNames)
-    {
-        await StartAsync(new Offers(), new ProtocolLimits { TypedFormat = 5 });
-        var price = await ShareAsync("a");
-        Publish Of(PrivateValue value) =>
-            new(JsonSerializer.SerializeToElement(new { lines = new[] { new { value } } }, hasWebNames ? JsonSerializerOptions.Web : null));
-
-        await RefusedAsync(PrivateValueProblem.ValueForbidden, As("beta").SendAsync(Of(price)));
-        await As("beta").SendAsync(Of(price with { Commitment = "of another system" }));
-        await As("alpha").SendAsync(Of(price));
-        _clock.Advance(TimeSpan.FromDays(2));
-
-        Assert.False((await _beta.GetStatusAsync(price)).IsErased);
-    }
-
-    [Fact]
-    public async Task In_format_5_a_value_in_any_text_is_kept_but_only_by_its_sender()
-    {
-        await StartAsync(new Offers(), new ProtocolLimits { TypedFormat = 5 });
-        static byte[] Json(PrivateValue value, int indent) => Encoding.UTF8.GetBytes(new string(' ', indent) + JsonSerializer.Serialize(value));
-        Func<PrivateValue, Note>[] forms =
-        [
-            value => new(JsonSerializer.Serialize(value)), value => new($"<price>{value}</price>"), value => new($"{value.Id}"),
-            value => new("", Json(value, 0)), value => new("", Json(value, 1)), value => new("", Json(value, 2)),
-            value => new($"data:{Convert.ToBase64String(Encoding.UTF8.GetBytes($"{value.Id}"))}"),
-        ];
-        var values = await Task.WhenAll(forms.Select(_ => ShareAsync("a")));
-        foreach (var (form, value) in forms.Zip(values))
-            await As("alpha").SendAsync(form(value));
-        var foreign = await ShareAsync("b");
-        await As("beta").SendAsync(forms[0](foreign));
-
-        _clock.Advance(TimeSpan.FromDays(2));
-
-        Assert.All(await Task.WhenAll(values.Select(value => _beta.GetStatusAsync(value))), status => Assert.False(status.IsErased));
-        Assert.True((await _beta.GetStatusAsync(foreign)).IsErased);
-    }
-
     [Fact]
     [Trait("Run", "long")]
     public void A_fault_simulation_shares_delivers_and_erases_values()
@@ -169,7 +128,7 @@ public sealed class PrivateValueTests : IAsyncLifetime
 
     [Theory]
     [InlineData(5)]
-    [InlineData(6)]
+    [InlineData(Latest.Format)]
     public async Task A_retry_gets_the_stored_response_although_its_value_is_erased_and_shares_nothing_again(int format)
     {
         await StartAsync(new Offers(), new ProtocolLimits { TypedFormat = format });
@@ -311,17 +270,17 @@ public sealed class PrivateValueTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_field_is_required_and_starts_with_its_version_in_format_5()
+    public async Task The_field_is_required_and_starts_with_its_version_from_format_5()
     {
         Assert.Contains("add a read-only field of type PrivateValueTable", Assert.Throws<InvalidOperationException>(() => new NoField()).Message, StringComparison.Ordinal);
         Assert.Equal(
             ["2 private values: 1000000 values and 4294967296 bytes for each sender and reader"], Contract.Of(new FromVersion2()));
-        var chain = new InMemoryClient(new FromVersion2()) { TypedFormat = 4 };
+        var chain = new InMemoryClient(new FromVersion2()) { Version = 1, TypedFormat = 4 };
 
         Assert.Contains("no field of type PrivateValueTable", await ProblemAsync(), StringComparison.Ordinal);
         chain.Version = 2;
         Assert.Contains("need typed format 5", await ProblemAsync(), StringComparison.Ordinal);
-        chain.TypedFormat = 5;
+        chain.TypedFormat = Latest.Format;
         await (await new TestPrivateValues().StartAsync(chain.As("alpha"))).ShareJsonAsync(Tea, []);
 
         async Task<string> ProblemAsync() =>
@@ -339,7 +298,7 @@ public sealed class PrivateValueTests : IAsyncLifetime
 
     private static string IdOf(string member) => TestAuthorities.OwnerOf(member);
 
-    private static async Task<RefusedException> RefusedAsync(PrivateValueProblem problem, Task call)
+    internal static async Task<RefusedException> RefusedAsync(PrivateValueProblem problem, Task call)
     {
         var refusal = await Assert.ThrowsAsync<RefusedException>(() => call);
         Assert.True(refusal.Is(problem), refusal.Message);
@@ -373,7 +332,7 @@ public sealed class PrivateValueTests : IAsyncLifetime
 
     public sealed record GetStatus(string Item) : IQuery<PrivateValueStatus>;
 
-    private sealed class Offers : TypedStateMachine
+    internal sealed class Offers : TypedStateMachine
     {
         private readonly Table<string, PrivateValue> _offers = new("offers");
         private readonly PrivateValueTable _prices = new();

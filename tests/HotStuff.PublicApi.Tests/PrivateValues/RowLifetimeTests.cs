@@ -203,7 +203,7 @@ public sealed class RowLifetimeTests : IAsyncLifetime
         await SendAsync(new Put("a", [old, expiring]));
         Assert.Contains("typed format 6", await RefusedAsync(PrivateValueProblem.ValueInvalid, SendAsync(new Pass("a", null, "gamma"))), StringComparison.Ordinal);
 
-        _chain.TypedFormat = 6;
+        _chain.TypedFormat = Latest.Format;
         await SendAsync(new Pass("a", From: "beta", To: "gamma"));
         await SendAsync(new Remove("a"));
         _clock.Advance(TimeSpan.FromDays(2));

@@ -14,6 +14,9 @@ public sealed class SettlementTests
 
     private readonly InMemoryClient _chain = new(new Settlement.Ledger());
 
+    // A company is a member from its first client on.
+    public SettlementTests() => _ = (As("alpha"), As("beta"));
+
     [Fact]
     public async Task A_company_can_pay_up_to_the_limit_that_the_payee_has_set_and_be_paid_back_without_one()
     {
@@ -40,7 +43,7 @@ public sealed class SettlementTests
 
         Assert.Equal(payment, await As("alpha").SendAsync(new Pay(Beta, 25), "invoice-1"));
         Assert.Equal(new Position(Alpha, Beta, -25, 7), Assert.Single(await As("alpha").ReadAsync(new GetPositions())));
-        Assert.All(await As("alpha").ChangesAsync().Skip(1).Take(2).ToListAsync().Soon(), change => Assert.Equal(Alpha, change.Caller?.Authority));
+        Assert.All(await As("alpha").ChangesAsync().Where(change => !change.StartsVersion).Skip(1).Take(2).ToListAsync().Soon(), change => Assert.Equal(Alpha, change.Caller?.Authority));
         Assert.Equal(ClientFailure.Denied, (await Assert.ThrowsAsync<HotStuffClientException>(() => stolen.SendAsync(new Pay(Beta, 1)))).Reason);
     }
 
@@ -75,8 +78,8 @@ public sealed class SettlementTests
         await As("beta").SendAsync(new SetLimit(Alpha, 100));
         await As("alpha").SendAsync(new Pay(Beta, 5));
 
-        var seenByAlpha = await As("alpha").ChangesAsync().Take(2).ToListAsync().Soon();
-        var seenByGamma = await As("gamma").ChangesAsync().Take(2).ToListAsync().Soon();
+        var seenByAlpha = await As("alpha").ChangesAsync().Where(change => !change.StartsVersion).Take(2).ToListAsync().Soon();
+        var seenByGamma = await As("gamma").ChangesAsync().Where(change => !change.StartsVersion).Take(2).ToListAsync().Soon();
 
         Assert.Equal([true, false], seenByAlpha.Select(change => change.IsHidden));
         Assert.Equal(["payments", "positions"], seenByAlpha[1].Rows!.Select(row => row.Table).Order(StringComparer.Ordinal));
@@ -101,8 +104,9 @@ public sealed class SettlementTests
     }
 
     [Fact]
-    public async Task A_company_cannot_fill_the_state_with_invented_counterparties()
+    public async Task Before_version_3_a_company_cannot_fill_the_state_with_invented_counterparties()
     {
+        _chain.Version = 2;
         for (var i = 0; i < 100; i++)
             await As("gamma").SendAsync(new SetLimit($"{i:x64}", 1));
 
@@ -113,7 +117,7 @@ public sealed class SettlementTests
     [Fact]
     public async Task From_version_2_a_payer_at_its_quota_deletes_payments_and_keeps_its_debt()
     {
-        var chain = new InMemoryClient(new Settlement.Ledger(), new() { StorageQuota = 64 * 1024 });
+        var chain = new InMemoryClient(new Settlement.Ledger(), new() { StorageQuota = 64 * 1024 }) { Version = 1 };
         var (alpha, beta) = (new TypedClient(chain.As("alpha")), new TypedClient(chain.As("beta")));
         await beta.SendAsync(new SetLimit(Alpha, 1000));
         var paid = new List<Payment>();

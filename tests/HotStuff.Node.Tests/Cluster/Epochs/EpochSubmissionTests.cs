@@ -20,7 +20,7 @@ public sealed class EpochSubmissionTests
     [Fact]
     public async Task A_version_that_cannot_run_the_current_epoch_is_not_believed()
     {
-        _replicas.Status = new ChainStatus(Current, [Report(), Report(), Report(), Report() with { LatestTypedFormat = 4 }]);
+        _replicas.Status = new ChainStatus(Current, [Report(), Report(), Report(), Report() with { LatestTypedFormat = Latest.Format - 1 }]);
 
         var outcome = await SubmitAsync(Plain);
 
@@ -44,17 +44,17 @@ public sealed class EpochSubmissionTests
     }
 
     [Fact]
-    public void A_replica_that_reports_no_typed_format_cannot_run_format_5()
+    public void A_replica_that_reports_no_typed_format_cannot_run_the_move_from_format_4()
     {
         var chain = KeyGenerator.CreateInAnyFormat("format", 4, ChainOptions.Default with { Limits = Limits with { TypedFormat = 4 } }).Genesis;
         var first = EpochConfiguration.Of(chain);
-        var next = NextEpoch.Draft(first, limits: first.Limits with { TypedFormat = 5 }).Configuration;
+        var next = NextEpoch.Draft(first, limits: first.Limits with { TypedFormat = Latest.Format }).Configuration;
         var reply = WireValues.ToWire(id: 1, Report());
         var (current, old) = (WireValues.Status(default, reply), WireValues.Status(default, new(reply) { LatestTypedFormat = 0 }));
 
         Assert.Null(new EpochReadiness(new ChainStatus(first, [current, current, current, old]), next).WhyItWouldStop);
         Assert.Matches(
-            "^the binary of r2, r3 does not support typed format 5.*without r2, r3.*--force$",
+            $"^the binary of r2, r3 does not support typed format {Latest.Format}.*without r2, r3.*--force$",
             new EpochReadiness(new ChainStatus(first, [current, current, old, old]), next).WhyItWouldStop);
     }
 

@@ -6,11 +6,11 @@ using HotStuff.Consensus;
 namespace HotStuff.Typed.Tests;
 
 /// <summary>Runs requests in blocks whose ends and times the test chooses.</summary>
-internal sealed class Blocks(IStateMachine machine, int? format = null)
+internal sealed class Blocks(IStateMachine machine, int format = Latest.Format)
 {
     private int _requests;
 
-    public int Format { get; set; } = format ?? ProtocolLimits.LatestTypedFormat;
+    public int Format { get; set; } = format;
 
     public int Version { get; set; } = 1;
 

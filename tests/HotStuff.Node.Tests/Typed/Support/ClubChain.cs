@@ -21,7 +21,7 @@ internal sealed class ClubChain
     private readonly List<(int Version, int Format)> _epochs;
     private int _sequence;
 
-    public ClubChain(IStateMachine machine, int format = 3, long? quota = null)
+    public ClubChain(IStateMachine machine, int format = Latest.Format, long? quota = null)
     {
         (Machine, _epochs) = (machine, [(1, format)]);
         State = new ReplicatedState(machine, LimitsOf(format))
@@ -42,7 +42,8 @@ internal sealed class ClubChain
 
     public static byte[] QueryOf(object query) => [(byte)RequestKind.Query, .. Envelope.Call(query, TypedJson.Latest)];
 
-    public void Enter(int version, int format = 3) => _epochs.Add((version, format));
+    /// <summary>Begins an epoch, by default in the same typed format.</summary>
+    public void Enter(int version, int? format = null) => _epochs.Add((version, format ?? _epochs[^1].Format));
 
     public string Send(object command, byte? key = null) => Run(Envelope.Command(
         RequestKind.NamedCommand, [key ?? 0, .. new byte[11], .. BitConverter.GetBytes(key is null ? _sequence : 0)], Machines.Start + 3_600_000,

@@ -16,7 +16,8 @@ internal static class Machines
             isNamed ? RequestKind.NamedCommand : RequestKind.Command, [.. new byte[12], .. BitConverter.GetBytes(request)], deadline, Call(name, json));
 
     public static byte[] Run(
-        this IStateMachine machine, byte[] command, long time = Start, long height = 1, ClientGrant? grant = null, int format = 1, int session = 1)
+        this IStateMachine machine, byte[] command, long time = Start, long height = 1, ClientGrant? grant = null, int format = Latest.Format,
+        int session = 1)
     {
         var result = new ArrayBufferWriter<byte>();
         var context = new CommandContext
@@ -51,13 +52,19 @@ internal static class Machines
     public static string OwnEntriesOf(this IStateMachine machine) =>
         string.Concat(machine.EntriesOf().Where(entry => entry.Key[0] == 0).Select(entry => (char)entry.Key[1]));
 
-    /// <summary>The first page of the change feed.</summary>
+    /// <summary>The change feed, without the rows that are stored in parts.</summary>
     public static List<Change> ChangesOf(this IStateMachine machine)
     {
-        var page = new ArrayBufferWriter<byte>();
-        machine.Query(new PageRequest(0, 0, long.MaxValue).Write(), page);
-        Assert.Equal(AnswerKind.Answer, (AnswerKind)page.WrittenSpan[0]);
-        return Journal.TryReadPage(page.WrittenSpan[1..])!.Value.Changes;
+        List<Change> changes = [];
+        while (true)
+        {
+            var page = new ArrayBufferWriter<byte>();
+            machine.Query(new PageRequest(changes is [.., var last] ? last.Number : 0, 0, long.MaxValue).Write(), page);
+            Assert.Equal(AnswerKind.Answer, (AnswerKind)page.WrittenSpan[0]);
+            if (Journal.TryReadPage(page.WrittenSpan[1..])!.Value.Changes is not [_, ..] more)
+                return changes;
+            changes.AddRange(more);
+        }
     }
 
     public static ClientGrant Grant(string name, ClientRights rights = ClientRights.Write, string scope = "", byte authority = 0) =>

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using HotStuff.Crypto;
 
 namespace HotStuff.Host.Tests.Running;
 
@@ -8,7 +7,7 @@ namespace HotStuff.Host.Tests.Running;
 public sealed class PrintedStepTests
 {
     // says TEXT COMMAND and fails TEXT COMMAND leave the output in $said. step PATTERN prints the part of it that matches.
-    private const string Prelude = """
+    internal const string Prelude = """
         set -eux
         trap 'kill $(jobs -p) 2> /dev/null || true; wait' EXIT
         export HOTSTUFF__OPS__ENABLED=off HOTSTUFF__HTTP__ENABLED=off
@@ -201,18 +200,6 @@ public sealed class PrintedStepTests
         """);
 
     [PlatformFact(Needs.Linux)]
-    public Task The_draft_that_status_prints_brings_an_older_chain_up_to_date() => RunAsync(FoundInTypedFormat2, """
-        hotstuff node --genesis 'my chain/genesis.json' --key 'my chain/replica-0.key' --data data &
-        started
-        says '--response-quota 64GiB --storage-quota 2GiB --history-quota 8GiB' hotstuff status --genesis 'my chain/genesis.json'
-        eval "$(step 'hotstuff epoch draft.*')"
-        hotstuff epoch approve epoch-1.json --key 'my chain/replica-0.key' --yes
-        hotstuff epoch submit epoch-1.json --genesis 'my chain/genesis.json'
-        says Healthy hotstuff status --genesis 'my chain/genesis.json'
-        test "$(step draft)" = false
-        """);
-
-    [PlatformFact(Needs.Linux)]
     public Task A_local_cluster_can_have_larger_commands_than_its_blocks_would_hold() => RunAsync("""
         trap 'hotstuff down' EXIT
         hotstuff up --replicas 1 --base-port $PORT --command-bytes 1MiB
@@ -292,19 +279,9 @@ public sealed class PrintedStepTests
         printf '%s\n' remote/var/lib/hotstuff/install 'my pods/kustomization.yaml' 'my site/a.example/install' | diff - used
         """);
 
-    private static void FoundInTypedFormat2(string directory, int port)
-    {
-        var authorities = new Consensus.ClientAuthorities([TestKit.TestAuthorities.OwnerOf("a"), TestKit.TestAuthorities.OwnerOf("b")]);
-        var chain = new ChainOptions { Limits = new() { TypedFormat = 2, Authorities = authorities } };
-        var (genesis, keys) = KeyGenerator.CreateInAnyFormat("old", 1, chain, PortPlan.From(port).Local);
-        var folder = Directory.CreateDirectory(Path.Combine(directory, "my chain")).FullName;
-        genesis.Save(Path.Combine(folder, "genesis.json"));
-        ReplicaKeyFile.Save(Path.Combine(folder, "replica-0.key"), keys[0]);
-    }
+    internal static Task RunAsync(string script) => RunAsync((_, _) => { }, script);
 
-    private static Task RunAsync(string script) => RunAsync((_, _) => { }, script);
-
-    private static async Task RunAsync(Action<string, int> prepare, string script)
+    internal static async Task RunAsync(Action<string, int> prepare, string script)
     {
         using var directory = new TemporaryDirectory();
         var port = FreePorts.BasePort(2);

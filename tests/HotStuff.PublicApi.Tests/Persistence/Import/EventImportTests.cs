@@ -39,16 +39,6 @@ public sealed class EventImportTests
         Assert.Equal(EventStatus.Malformed, await ImportAsync(0, Event("a", 1) with { Payload = new byte[10] }));
 
     [Fact]
-    public async Task A_chain_that_older_replicas_can_run_rejects_both_commands_as_they_do()
-    {
-        _chain.TypedFormat = 2;
-
-        Assert.Equal(EventStatus.Malformed, await ImportAsync(0, Event("a", 1)));
-        Assert.Equal(EventStatus.Malformed, await SubmitAsync(Request(EventOperation.ImportHighest, "a").Number(3)));
-        Assert.Equal(0, await EndAsync(EventIndex.Ids));
-    }
-
-    [Fact]
     public async Task A_batch_that_ends_within_an_event_stores_nothing()
     {
         var second = (Event("b", 1) with { Tags = ["tag"] }).Write().Memory;
@@ -61,9 +51,9 @@ public sealed class EventImportTests
         Assert.Equal(0, await EndAsync(EventIndex.Ids));
     }
 
-    private static ImportedEvent Event(string id, long sequence) => new(id, sequence, Ticks: 1, [], new byte[100]);
+    internal static ImportedEvent Event(string id, long sequence) => new(id, sequence, Ticks: 1, [], new byte[100]);
 
-    private static WireWriter Request(EventOperation operation, string name = "") => new WireWriter().Number((long)operation).Text("s").Text(name);
+    internal static WireWriter Request(EventOperation operation, string name = "") => new WireWriter().Number((long)operation).Text("s").Text(name);
 
     private Task<EventStatus> ImportAsync(long offset, params ImportedEvent[] events) => SubmitAsync(Request(EventOperation.Import)
         .Number(offset).Text("").Number(0).Bytes(events.Aggregate(new WireWriter(), (all, one) => all.Raw(one.Write().Span)).Span));

@@ -194,6 +194,7 @@ public sealed class ImportTests : IAsyncLifetime
 
         Assert.Contains("\"typo\"", (await Assert.ThrowsAsync<ArgumentException>(() => ImportAsync(app, "typo"))).Message);
         Assert.Contains("--typed-format 3", (await Assert.ThrowsAsync<InvalidOperationException>(() => ImportAsync(app))).Message);
+        ((InMemoryClient)_chain.Chain).TypedFormat = Latest.Format;
         Execute("UPDATE journal SET sequence_number = 9 WHERE ordering = 3");
         Assert.Contains("number 3 of \"a\" after number 9", await FailureAsync(app));
         Execute($"UPDATE tags SET tag = '{new string('t', 513)}' WHERE tag = 'blue'");

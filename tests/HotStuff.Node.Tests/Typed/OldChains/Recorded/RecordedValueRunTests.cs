@@ -10,7 +10,7 @@ public sealed class RecordedValueRunTests
 {
     private static readonly string[][] Runs =
     [
-        .. Checkout.Read("tests/HotStuff.Node.Tests/Typed/Recorded/recorded-values.txt")
+        .. Checkout.Read("tests/HotStuff.Node.Tests/Typed/OldChains/Recorded/recorded-values.txt")
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => line.Split(' ', 3)),
     ];

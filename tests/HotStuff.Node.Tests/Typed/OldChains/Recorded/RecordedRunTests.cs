@@ -10,7 +10,7 @@ public sealed class RecordedRunTests
 {
     private static readonly string[][] Runs =
     [
-        .. Checkout.Read("tests/HotStuff.Node.Tests/Typed/Recorded/recorded-runs.txt")
+        .. Checkout.Read("tests/HotStuff.Node.Tests/Typed/OldChains/Recorded/recorded-runs.txt")
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => line.Split(' ', 3)),
     ];

@@ -9,7 +9,7 @@ namespace HotStuff.Typed.Tests.Recorded;
 /// </summary>
 public sealed class RecordedLibraryTests
 {
-    private const string File = "tests/HotStuff.Node.Tests/Typed/Recorded/recorded-library.txt";
+    private const string File = "tests/HotStuff.Node.Tests/Typed/OldChains/Recorded/recorded-library.txt";
 
     private static readonly Dictionary<string, Func<Blocks, byte[][]>> Cases = new()
     {
