@@ -4,7 +4,7 @@ using Microsoft.CodeAnalysis.Operations;
 namespace HotStuff.Analyzers;
 
 /// <summary>
-/// Operations that look like pure functions, but depend on the processor, the operating system, the runtime or the process
+/// Operations that look like pure functions, but depend on the processor, the operating system or the process
 /// (docs/reference/analyzer.md).
 /// </summary>
 internal static class PlatformRules
@@ -32,12 +32,7 @@ internal static class PlatformRules
     public static readonly DiagnosticDescriptor Processor = Rules.Rule(
         12, "Processor arithmetic", "may differ between processors, such as x64 and arm64: use decimal or integers");
 
-    public static readonly DiagnosticDescriptor Runtime = Rules.Rule(
-        21,
-        "Runtime arithmetic",
-        "has other results on .NET 10 and 11: if your chain has run on .NET 10, follow the changelog of 0.7.0; otherwise suppress this");
-
-    public static readonly DiagnosticDescriptor[] All = [Vectors, Unicode, Timeout, HashOrder, LineEnds, Host, Processor, Runtime];
+    public static readonly DiagnosticDescriptor[] All = [Vectors, Unicode, Timeout, HashOrder, LineEnds, Host, Processor];
 
     private static readonly string[] SortedTypes =
         ["SortedSet", "SortedDictionary", "SortedList", "ImmutableSortedSet", "ImmutableSortedDictionary"];
@@ -52,7 +47,6 @@ internal static class PlatformRules
         _ when LineEndRule.Check(operation) is { } name => (LineEnds, name),
         _ when OperatingSystemRule.Check(operation) is { } name => (Host, name),
         _ when ProcessorRule.Check(operation) is { } name => (Processor, name),
-        _ when RuntimeRule.Check(operation) is { } name => (Runtime, name),
         _ => null,
     };
 

@@ -14,8 +14,9 @@ internal sealed class MachineState
     private int _ids;
     private long _readAt;
 
-    public MachineState(IServiceRules rules)
+    public MachineState(IServiceRules rules, Version? runtime = null)
     {
+        CheckedRuntime.Require(runtime ?? Environment.Version);
         _rules = rules;
         Tables = new CommandStore(Store);
         Budget = new OperationBudget(rules, this);

@@ -123,24 +123,6 @@ public sealed class AnalyzerTests
     [InlineData("BitConverter.GetBytes(Math.Sqrt(-1));", "HS0012")]
     [InlineData("System.Numerics.Vector3.Normalize(default);", "HS0012")]
     [InlineData("_ = System.Runtime.Intrinsics.X86.Avx2.IsSupported;", "HS0012")]
-    [InlineData("var x = 0.1; _ = (decimal)x;", "HS0021")]
-    [InlineData("_ = (decimal)0.1f;", "HS0021")]
-    [InlineData("decimal? x = 1; _ = (double?)x;", "HS0021")]
-    [InlineData("_ = (double)System.Numerics.BigInteger.One;", "HS0021")]
-    [InlineData("_ = new decimal(0.1);", "HS0021")]
-    [InlineData("Convert.ToDecimal(0.1);", "HS0021")]
-    [InlineData("double.CreateChecked(0.1m);", "HS0021")]
-    [InlineData("Math.Round(0.15, 1);", "HS0021")]
-    [InlineData("MathF.Round(0.15f, 1, MidpointRounding.AwayFromZero);", "HS0021")]
-    [InlineData("var x = 300.0; _ = (byte)x;", "HS0021")]
-    [InlineData("foreach (decimal x in new[] { 0.1 }) { }", "HS0021")]
-    [InlineData("foreach (byte x in new List<double>()) { }", "HS0021")]
-    [InlineData("var pair = (1, 0.1); _ = ((int, decimal))pair;", "HS0021")]
-    [InlineData("double.ConvertToInteger<byte>(300);", "HS0021")]
-    [InlineData("Convert.ToDecimal((object)0.1);", "HS0021")]
-    [InlineData("((IConvertible)0.1).ToDecimal(null);", "HS0021")]
-    [InlineData("foreach (long x in new[] { Math.Round(0.5, 0) }) _ = (byte.CreateChecked(1.0), double.ConvertToInteger<int>(x));", "")]
-    [InlineData("var x = 300.0; _ = (Math.Round(x), Math.Round(0.15m, 1), checked((byte)x), (byte)(int)x, (decimal)(long)x);", "")]
     [InlineData("new StringWriter { NewLine = \"\\n\" }.WriteLine(); _ = \"a\\r\\n\";", "")]
     [InlineData("_ = new System.Text.Json.JsonSerializerOptions { WriteIndented = true, NewLine = \"\\n\" };", "")]
     [InlineData("Console.Error.WriteLine(); _ = @\"a\r\nb\".ReplaceLineEndings(\"\\n\");", "")]
@@ -355,7 +337,7 @@ public sealed class AnalyzerTests
     public async Task A_state_machine_of_bytes_gets_errors_too() => Assert.Equal(
         "HS0001", await FindAsync("abstract class Machine : StoredStateMachine { object Run() => DateTime.Now; }"));
 
-    private static async Task<string> FindAsync(string machine) => Describe(await Analyze(machine, Library).GetAllDiagnosticsAsync());
+    internal static async Task<string> FindAsync(string machine) => Describe(await Analyze(machine, Library).GetAllDiagnosticsAsync());
 
     private static string Describe(IEnumerable<Diagnostic> found) => string.Join(", ", found
         .Where(one => one.Severity == DiagnosticSeverity.Error || !one.Id.StartsWith("CS", StringComparison.Ordinal))
@@ -363,7 +345,7 @@ public sealed class AnalyzerTests
             : one.Severity == (one.Id is "HS0018" or "HS0019" ? DiagnosticSeverity.Warning : DiagnosticSeverity.Error) ? one.Id
             : $"{one.Id} {one.Severity}"));
 
-    private static CompilationWithAnalyzers Analyze(string machine, CSharpCompilationOptions options)
+    internal static CompilationWithAnalyzers Analyze(string machine, CSharpCompilationOptions options)
     {
         var source = $$"""
             using System; using System.Collections.Generic; using System.Collections.Immutable; using System.IO; using System.Linq;
