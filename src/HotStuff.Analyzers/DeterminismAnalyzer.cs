@@ -18,7 +18,7 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
     private static readonly DiagnosticDescriptor[] AllRules =
     [
         .. Rules.All, .. PlatformRules.All, StorageRule.Lossy, SettingsRule.Settings, HelperRule.Unreplicated, RangeRule.WrongRange,
-        KeyRule.Collision, RecursionRule.Recursion, BacktrackingRule.Backtracking, TimerRule.Undeclared,
+        KeyRule.Collision, RecursionRule.Recursion, BacktrackingRule.Backtracking, TimerRule.Undeclared, ZoneRule.Zone,
     ];
 
     private static readonly DiagnosticDescriptor[] Inputs = [Rules.Clock, Rules.Random, Rules.Outside, SettingsRule.Settings];
@@ -145,8 +145,8 @@ public sealed class DeterminismAnalyzer : DiagnosticAnalyzer
 
         private static (DiagnosticDescriptor Rule, string Name)? Check(IOperation operation) => operation.Parent is INameOfOperation
             ? null
-            : Rules.Check(operation) ?? PlatformRules.Check(operation) ?? SettingsRule.Check(operation) ?? RangeRule.Check(operation)
-                ?? BacktrackingRule.Check(operation) ?? TimerRule.Check(operation);
+            : ZoneRule.Check(operation) ?? Rules.Check(operation) ?? PlatformRules.Check(operation) ?? SettingsRule.Check(operation)
+                ?? RangeRule.Check(operation) ?? BacktrackingRule.Check(operation) ?? TimerRule.Check(operation);
 
         private static string? MutableRowOf(IFieldSymbol field) =>
             field.Type is INamedTypeSymbol table && Rules.IsTable(table)
