@@ -6,7 +6,8 @@ namespace HotStuff.Persistence;
 /// <summary>Chooses the space of an application that has set none.</summary>
 /// <remarks>
 /// Only the epochs decide, never the data in a space. Any member can write to a space without an id in its name, and could otherwise steer
-/// the choice or block a start. Besides, nobody can tell whose events such a space has, or list its leases.
+/// the choice or block a start. Besides, nobody can tell whose events such a space has, or list its leases. See also
+/// <see cref="RenameGuard"/>.
 /// </remarks>
 internal static class DefaultSpace
 {

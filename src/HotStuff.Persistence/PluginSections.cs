@@ -42,7 +42,18 @@ internal static class PluginSections
                 : one.Key == "serializer" && !string.IsNullOrEmpty(one.Value.GetString()) ? [$"{path}.{one.Key}"] : []);
     }
 
+    /// <summary>The spaces that journals and snapshot stores have set, in this section and all below it.</summary>
+    public static IEnumerable<string> SpacesOfStores(Config section) => section.AsEnumerable().SelectMany(one => one switch
+    {
+        { Value: var inner } when inner.IsObject() => SpacesOfStores(inner.ToConfig()),
+        { Key: "space" } when IsOfStore(section) && one.Value.GetString() is { } space => [space],
+        _ => [],
+    });
+
     public static bool IsChainJournal(Config? plugin) => Type.GetType(plugin?.GetString("class") ?? "") == typeof(ChainJournal);
+
+    private static bool IsOfStore(Config section) =>
+        !section.HasPath("lease-class") && Type.GetType(section.GetString("class") ?? "") != typeof(ReadJournalProvider);
 
     private static Config Merge(Config root, string id, string fallback) =>
         (root.GetConfig(id) ?? Config.Empty).WithFallback(root.GetConfig(fallback) ?? Config.Empty);

@@ -33,6 +33,7 @@ internal sealed class StoreClient
             ? throw new ConfigurationException(problem)
             : setup?.Client ?? Connect(settings.Load(), Logging.GetLogger(system, typeof(StoreClient))));
         Import = new ImportGuard(this, isDisabled: RawSystem.Is(system));
+        Rename = new RenameGuard(this, system.Settings.Config, isDefaultSpace: settings.Space is null);
         Clock = setup?.Clock ?? TimeProvider.System;
         Follower = new Follower(this);
         var stopped = new CancellationTokenSource();
@@ -49,6 +50,8 @@ internal sealed class StoreClient
     public string? Problem { get; }
 
     public ImportGuard Import { get; }
+
+    public RenameGuard Rename { get; }
 
     public Follower Follower { get; }
 

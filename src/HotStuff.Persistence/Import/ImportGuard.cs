@@ -29,6 +29,8 @@ internal sealed class ImportGuard(StoreClient store, bool isDisabled)
                 $"the import into the space {store.Space} has not finished; run it until it succeeds, or use another space");
         }
 
+        // Every use of events or snapshots passes this method. A space that has had an import is the application's own.
+        await store.Rename.CheckAsync(hasData || mark.Version > 0, cancellation);
         Volatile.Write(ref _version, mark.Version);
         if (hasData)
             Volatile.Write(ref _inUseAt, history);

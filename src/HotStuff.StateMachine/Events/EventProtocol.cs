@@ -32,6 +32,9 @@ internal enum EventOperation
     /// <summary>Byte position. Returns the next bytes of the named upload.</summary>
     Download,
 
+    /// <summary>Returns the first few spaces with events or snapshots whose names begin with the request's space.</summary>
+    Spaces,
+
     /// <summary>Writer, the number of the preceding event, and a blob with number, tags and payload of each event.</summary>
     Append = 96,
 
@@ -109,6 +112,7 @@ internal static class EventLimits
     public const int WriteBytes = 8 * 1024 * 1024;
     public const int SnapshotBytes = 64 * 1024 * 1024;
     public const int SnapshotsPerList = 32;
+    public const int SpacesPerList = 8;
     public const int PageBytes = 256 * 1024;
     public const int Rewind = 10_000;
     public const long LeaseTicks = TimeSpan.TicksPerDay;

@@ -116,6 +116,10 @@ public sealed class EventStore : StoredStateMachine
             case EventOperation.Download:
                 status = new Uploads(space).Download(name, from.Number(), response);
                 break;
+            case EventOperation.Spaces:
+                foreach (var used in space.UsedWithPrefix().Take(EventLimits.SpacesPerList))
+                    response.Text(used);
+                break;
             default:
                 return EventStatus.Malformed;
         }

@@ -22,6 +22,9 @@ internal enum EntryKind
 /// <summary>The entries of one application. A key consists of the space, a kind, a name and a number.</summary>
 internal sealed class Space(CommandStore state, string space)
 {
+    // Bounds the work of a query among very many spaces that have only leases.
+    private const int MaxSpacesVisited = 1000;
+
     public string Name => space;
 
     /// <summary>Whether the request has turned out to be a retry of a write that is stored already.</summary>
@@ -60,6 +63,27 @@ internal sealed class Space(CommandStore state, string space)
         byte[] limit = [.. Key(kind, name, last), 0];
         return (isDescending ? state.ScanDown(from, limit) : state.Scan(from, limit))
             .Select(entry => (BinaryPrimitives.ReadInt64BigEndian(entry.Key.AsSpan(^8)), new WireReader(entry.Value)));
+    }
+
+    /// <summary>The names that begin with this one, of the spaces that have ever had an event or a snapshot.</summary>
+    public IEnumerable<string> UsedWithPrefix() =>
+        NamesWithPrefix().Take(MaxSpacesVisited).Where(name => new Space(state, name).Has(EntryKind.Totals, ""));
+
+    // A key begins with the length of its space, so each length has a range of its own. No UTF-8 and no kind has the byte 0xff.
+    private IEnumerable<string> NamesWithPrefix()
+    {
+        var prefix = WireWriter.Strict.GetBytes(space);
+        for (var length = Math.Max(1, prefix.Length); length <= EventLimits.SpaceBytes; length++)
+        {
+            byte[] first = [.. new WireWriter().Number(length).Span, .. prefix];
+            byte[] limit = [.. first, 0xff];
+            while (state.Scan(first, limit).FirstOrDefault().Key is { } key)
+            {
+                var name = new WireReader(key).Text();
+                yield return name;
+                first = [.. new WireWriter().Text(name).Span, 0xff];
+            }
+        }
     }
 
     private ReadOnlySpan<byte> Key(EntryKind kind, string name, long number)

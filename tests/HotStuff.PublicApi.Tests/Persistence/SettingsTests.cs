@@ -169,8 +169,8 @@ public sealed class SettingsTests
             akka.coordination.lease.hotstuff.space = leases
             theirs { class = "HotStuff.Persistence.ReadJournalProvider, HotStuff.Persistence", space = app }
             """);
-        await (await app.RecoverAsync("mine")).PersistAsync("event");
         await (await usual.RecoverAsync("theirs")).PersistAsync("event");
+        await (await app.RecoverAsync("mine")).PersistAsync("event");
 
         Assert.Equal(["mine"], await app.AllAsync(app.Queries.CurrentPersistenceIds()));
         Assert.Equal(["theirs"], await app.AllAsync(app.System.ReadJournalFor<HotStuffReadJournal>("theirs").CurrentPersistenceIds()));

@@ -18,12 +18,12 @@ internal sealed class App : IAsyncDisposable
         akka.persistence.snapshot-store-plugin-fallback.circuit-breaker.call-timeout = 2m
         """;
 
-    public App(IHotStuffClient? client, Config? settings = null, TimeProvider? clock = null)
+    public App(IHotStuffClient? client, Config? settings = null, TimeProvider? clock = null, string name = "app")
     {
         var config = (settings ?? Config.Empty).WithFallback(Patient).WithFallback(HotStuffPersistence.DefaultConfiguration);
         var setup = ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config));
         System = ActorSystem.Create(
-            "app", client is null ? setup : setup.And(new HotStuffClientSetup(client) { Clock = clock ?? TimeProvider.System }));
+            name, client is null ? setup : setup.And(new HotStuffClientSetup(client) { Clock = clock ?? TimeProvider.System }));
     }
 
     public ActorSystem System { get; }

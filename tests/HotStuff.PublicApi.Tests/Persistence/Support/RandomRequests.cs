@@ -10,7 +10,8 @@ internal sealed class RandomRequests(int seed)
 {
     private readonly Random _random = new(seed);
 
-    public static EventOperation[] Operations { get; } = [.. Enum.GetValues<EventOperation>().Where(one => one <= EventOperation.Discard)];
+    public static EventOperation[] Operations { get; } =
+        [.. Enum.GetValues<EventOperation>().Where(one => one is <= EventOperation.Discard and not EventOperation.Spaces)];
 
     /// <summary>Hashes all results and states that the requests give before typed format 3.</summary>
     public string Digest()
