@@ -275,6 +275,8 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
             background.Start(stopping => _epochOperations.ExpireDraftsAsync(_actors.Consensus, stopping));
             background.Start(stopping => NodeMemory.KeepAsync(_settings, Genesis, _opened.Epochs, stopping));
             var time = _opened.Runtime.Time;
+            if (_opened.LastVote is { } lastVote)
+                background.Start(stopping => lastVote.KeepAsync(time, stopping));
             background.Start(new HealthLog(new NodeObserver(this, time), Log, time).RunAsync);
         }
         finally
@@ -294,6 +296,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
     private ValueTask CloseStoresAsync()
     {
         _actors.Dispose();
+        _opened.LastVote?.Update();
         _opened.Store.Dispose();
         _opened.Recorder?.Dispose();
         return ValueTask.CompletedTask;

@@ -19,9 +19,9 @@ internal sealed class EpochMemory(Genesis genesis, string directory)
 
     public string FilePath { get; } = Path.GetFullPath(Path.Combine(directory, $"chain-{genesis.ChainId}.epochs"));
 
-    private string LostPath => $"{FilePath}.lost";
+    public string Folder => Path.GetDirectoryName(FilePath)!;
 
-    private string Folder => Path.GetDirectoryName(FilePath)!;
+    private string LostPath => $"{FilePath}.lost";
 
     /// <summary>Null if the genesis does not come from a file, or if the user has switched the memory off.</summary>
     public static EpochMemory? Of(Genesis genesis) =>

@@ -52,14 +52,20 @@ internal static class NodeStartup
             await epochs.LookAheadAsync(
                 () => PeerDiscovery.AskEpochsAsync(settings, known.Now.RecentGenesis, environment.Runtime, cancellation));
             NoteFirstStart(store, genesis, environment.TakeFirstStart(settings, genesis, signer));
+            var lastVote = LastVoteFile.Of(settings, genesis, signer.Replica, store);
+            var isOldCopy = !store.IsBlank && lastVote is { IsAheadOfStore: true };
+            if (isOldCopy)
+                store.IsBlank = true;
             var system = StartSystem(environment, settings, genesis, epochs, loggers);
             LogSettings(system, settings, transport);
+            if (isOldCopy)
+                LogOldCopy(system, settings, lastVote!);
             var host = settings.Consensus.BindHost ?? epochs.Self.Address.Host;
             PortLog.Write(system.Log, "replicas", "hotstuff.consensus.bind-host", host, BoundAddresses.Of(system).EndPoints);
             NodeOwners.Set(system, genesis.NamesIn(known.Now.Current));
             if (warmedUp is not null)
                 system.Log.Info("{0}", warmedUp);
-            return new OpenedNode(signer.Replica, store, epochs, system, recorder) { Unnamed = unnamed };
+            return new OpenedNode(signer.Replica, store, epochs, system, recorder) { Unnamed = unnamed, LastVote = lastVote };
         }
         catch
         {
@@ -127,6 +133,11 @@ internal static class NodeStartup
         foreach (var line in IdleSettings.Warnings(settings).Concat(transport.Warnings(settings)))
             system.Log.Warning("{0}", line);
     }
+
+    private static void LogOldCopy(ActorSystem system, NodeSettings settings, LastVoteFile lastVote) => system.Log.Warning(
+        "{0} is an old copy, because it lacks the vote in {1}: this replica waits for f+1 validators that have their latest data",
+        settings.DataDirectory,
+        lastVote.FilePath);
 
     /// <summary>Rejects a conflicting consensus address, because peers accept only the one they know.</summary>
     private static void RequireKnownAddress(ConsensusSettings settings, PeerAddress self)

@@ -15,6 +15,9 @@ internal sealed record OpenedNode(ReplicaId Self, IReplicaStore Store, NodeEpoch
     /// <summary>Null unless the state must show whether the data directory belongs to the node's state machine.</summary>
     public UnnamedData? Unnamed { get; init; }
 
+    /// <inheritdoc cref="LastVoteFile.Of"/>
+    public LastVoteFile? LastVote { get; init; }
+
     /// <summary>Null if the node keeps no archive.</summary>
     public ArchivedStore? Archive => Store as ArchivedStore;
 

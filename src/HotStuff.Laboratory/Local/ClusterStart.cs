@@ -41,8 +41,8 @@ internal static class ClusterStart
             if (answers.Count(answer => answer?.Has(ReplicaCondition.Blank) == true) > epoch.Committee.Size - epoch.Committee.OneHonest)
             {
                 throw new ProblemException(
-                    "the replicas have run before, but their data is missing: put the data directories back, restore the chain "
-                    + "(docs/operate/restore.md), or delete the cluster's folder to begin a new chain");
+                    "the replicas have run before, but their data is missing or an old copy: put the latest data directories back, "
+                    + "restore the chain (docs/operate/restore.md), or delete the cluster's folder to begin a new chain");
             }
 
             var unready = epoch.Committee.Validators.Where((id, i) => members.Contains(id) && !IsUp(answers[i], awaitsPeers)).ToArray();

@@ -26,7 +26,7 @@ internal sealed class TestNodes : IAsyncDisposable
     public static ProtocolLimits Limits { get; } =
         ChainOptions.Default.Limits with { MaxBlockCommands = 100, MaxBlockBytes = 4096, MaxCommandBytes = 512 };
 
-    public Genesis Genesis { get; }
+    public Genesis Genesis { get; private set; }
 
     public string Directory { get; }
 
@@ -124,6 +124,14 @@ internal sealed class TestNodes : IAsyncDisposable
     {
         ReplicaKeyFile.Save(KeyFile(index), _keys[index]);
         return KeyFile(index);
+    }
+
+    /// <summary>Lets later nodes start from a genesis file, beside which they keep what they remember.</summary>
+    public void UseGenesisFile()
+    {
+        var file = Path.Combine(Directory, "genesis.json");
+        Genesis.Save(file);
+        Genesis = Genesis.Load(file);
     }
 
     /// <summary>The status of each replica, with its state digest.</summary>

@@ -1,0 +1,148 @@
+namespace HotStuff.Cluster.Tests;
+
+/// <summary>Data directories are put back from copies, while the nodes' other files remain.</summary>
+[Trait("Run", "long")]
+public sealed class CopiedDataDirectoryTests
+{
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(4, 3)]
+    [InlineData(4, 4)]
+    public async Task Old_copies_start_no_second_history_and_the_latest_directories_continue(int replicas, int copies)
+    {
+        await using var nodes = await WithCopiesAsync(replicas);
+        Swap(nodes, copies);
+
+        // The second start shows that a blank run leaves the evidence in place.
+        for (var start = 0; start < 2; start++)
+        {
+            await StartAsync(nodes);
+            for (var i = 0; i < copies; i++)
+                await AssertBlankAsync(nodes.Nodes[i]);
+            await StopAsync(nodes);
+        }
+
+        Swap(nodes, copies);
+        await AssertContinuesAsync(nodes);
+    }
+
+    [Fact]
+    public async Task One_old_copy_catches_up()
+    {
+        await using var nodes = await WithCopiesAsync(replicas: 4);
+
+        Swap(nodes, copies: 1);
+
+        await AssertContinuesAsync(nodes);
+    }
+
+    [Fact]
+    public async Task A_copy_from_an_earlier_epoch_is_old_although_it_has_the_last_noted_vote_of_that_epoch()
+    {
+        await using var nodes = await WithCopiesAsync(replicas: 1, async running =>
+        {
+            var next = running.Draft(running.Nodes[0].Configuration, TestNodes.Limits with { MaxBlockCommands = 99 });
+            await Eventually.Holds(() => next.Describes(running.Nodes[0].Configuration) || running.Nodes[0].Propose(next) is null);
+            await Eventually.Holds(() => next.Describes(running.Nodes[0].Configuration));
+        });
+
+        Swap(nodes, copies: 1);
+        await StartAsync(nodes);
+
+        await AssertBlankAsync(nodes.Nodes[0]);
+    }
+
+    [Fact]
+    public async Task A_running_replica_notes_its_votes_so_that_a_crash_does_not_hide_them()
+    {
+        await using var nodes = new TestNodes(1);
+        nodes.UseGenesisFile();
+        await StartAsync(nodes);
+
+        await PutAsync(nodes, "monday");
+
+        await Eventually.Holds(() => Directory.GetFiles(nodes.Directory, "*.last-vote").Length == 1);
+    }
+
+    [Fact]
+    public async Task A_damaged_file_counts_as_empty()
+    {
+        await using var nodes = await WithCopiesAsync(replicas: 1);
+
+        await File.WriteAllBytesAsync(Assert.Single(Directory.GetFiles(nodes.Directory, "*.last-vote")), [.. "genesis x\n"u8, 0xff, 0]);
+
+        await AssertContinuesAsync(nodes);
+    }
+
+    /// <summary>A stopped chain that has acknowledged "tuesday" after its directories were copied.</summary>
+    private static async Task<TestNodes> WithCopiesAsync(int replicas, Func<TestNodes, Task>? afterCopying = null)
+    {
+        var nodes = new TestNodes(replicas);
+        nodes.UseGenesisFile();
+        await StartAsync(nodes);
+        await PutAsync(nodes, "monday");
+        await StopAsync(nodes);
+        for (var i = 0; i < replicas; i++)
+            Copy(DataOf(nodes, i), $"{DataOf(nodes, i)}-other");
+        await StartAsync(nodes);
+        await (afterCopying?.Invoke(nodes) ?? Task.CompletedTask);
+        await PutAsync(nodes, "tuesday");
+        await StopAsync(nodes);
+        return nodes;
+    }
+
+    private static async Task AssertContinuesAsync(TestNodes nodes)
+    {
+        await StartAsync(nodes);
+        foreach (var node in nodes.Nodes.Values)
+            await Eventually.Holds(async () => (await HealthOfAsync(node)).IsReady);
+        await using var client = await nodes.ConnectAsync();
+        Assert.True((await client.ReadAsync(KeyValueCommand.Get("day"u8))).Result.Span.EndsWith("tuesday"u8));
+    }
+
+    private static async Task AssertBlankAsync(IOperatedNode node)
+    {
+        await Eventually.Holds(async () => (await node.ReportAsync(false, default)).Protocol is not null);
+        Assert.True((await node.ReportAsync(false, default)).Protocol is { IsBlank: true });
+    }
+
+    private static async Task<NodeHealth> HealthOfAsync(IOperatedNode node) => NodeHealth.Of(node, await node.ReportAsync(false, default));
+
+    private static async Task StartAsync(TestNodes nodes)
+    {
+        foreach (var replica in nodes.Genesis.Committee.Validators)
+            await nodes.StartAsync(replica.Index, "durability = fsync");
+    }
+
+    private static Task StopAsync(TestNodes nodes) => Task.WhenAll(nodes.Nodes.Values.Select(node => node.StopAsync()));
+
+    private static async Task PutAsync(TestNodes nodes, string day)
+    {
+        await using var client = await nodes.ConnectAsync();
+        await client.SubmitAsync(KeyValueCommand.Put("day"u8, System.Text.Encoding.UTF8.GetBytes(day)));
+        // Each replica must have voted, or its copy would not be old.
+        for (var i = 0; i < 2 * nodes.Nodes.Count; i++)
+            await client.SubmitAsync(KeyValueCommand.Get("day"u8));
+    }
+
+    private static string DataOf(TestNodes nodes, int index) => Path.Combine(nodes.Directory, $"r{index}");
+
+    private static void Swap(TestNodes nodes, int copies)
+    {
+        foreach (var data in Enumerable.Range(0, copies).Select(index => DataOf(nodes, index)))
+        {
+            Directory.Move(data, $"{data}-aside");
+            Directory.Move($"{data}-other", data);
+            Directory.Move($"{data}-aside", $"{data}-other");
+        }
+    }
+
+    private static void Copy(string from, string to)
+    {
+        Directory.CreateDirectory(to);
+        foreach (var file in Directory.GetFiles(from))
+            File.Copy(file, Path.Combine(to, Path.GetFileName(file)));
+        foreach (var child in Directory.GetDirectories(from))
+            Copy(child, Path.Combine(to, Path.GetFileName(child)));
+    }
+}
