@@ -63,7 +63,7 @@ internal static class HealthTable
             "resume or restart the silent ones"),
         (Blank, var mayFound, _, _) => new(
             Impact.Out,
-            "started without data, and too few replicas have theirs",
+            "started without data or with an old copy, and too few replicas have their latest data",
             "check the data directory, start the other replicas, or restore the chain if it is lost"
             + $"{(mayFound == 1 ? "; only if the chain is new, run 'hotstuff pbm hotstuff found'" : "")}; see {BlankManual}"),
         (Recovering, _, _, _) => new(
