@@ -28,6 +28,9 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
     // on the disk does not rise as the table fills.
     private const int ProgressBytesPerSecond = 2 * 1024 * 1024;
 
+    // A command may cost anything, so only time bounds the replay after a crash.
+    private static readonly TimeSpan MaxUnwritten = TimeSpan.FromSeconds(45);
+
     private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(50);
 
     // Commands run for this long between two pauses.
@@ -45,6 +48,7 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
     private long _paced;
     private TimeSpan _pause;
     private long _written;
+    private long? _unwrittenSince;
     private volatile int _progressBytes;
 
     /// <summary>Writes the changes if they are large, or if re-executing their blocks would delay a restart.</summary>
@@ -57,7 +61,8 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
         var hasRead = entries.Reads >= MaxReads && _thread.Count == 0
             && _time.GetElapsedTime(_written) >= TimeSpan.FromSeconds(MinSecondsOfReading + (_progressBytes / ProgressBytesPerSecond))
             && entries.Database.Backlog == 0;
-        if ((entries.ChangedBytes >= setup.BatchBytes || _work >= _batchCommands || hasRead) && setup.State.CanResume)
+        var isOld = _time.GetElapsedTime(_unwrittenSince ??= _time.GetTimestamp()) >= MaxUnwritten;
+        if ((entries.ChangedBytes >= setup.BatchBytes || _work >= _batchCommands || hasRead || isOld) && setup.State.CanResume)
             _ = Write(entries);
     }
 
@@ -69,7 +74,7 @@ internal sealed class StateWriter(StoredState.Setup setup, ChangedKeys changedKe
         var progress = setup.State.BeginProgress();
         var (changes, last, isPaged) = (entries.Freeze(), setup.State.Last, setup.State.Limits.PagedCheckpoints);
         var written = new TaskCompletionSource();
-        (_work, _written) = (0, _time.GetTimestamp());
+        (_work, _written, _unwrittenSince) = (0, _time.GetTimestamp(), null);
         _thread.Run(() =>
         {
             try

@@ -92,6 +92,23 @@ public sealed class DiskCostTests
     }
 
     [Fact]
+    public void After_a_crash_less_than_a_minute_of_slow_commands_is_executed_again()
+    {
+        var time = new ManualTime();
+        using var replica = new StateReplica(new MemoryDisk(), StateReplica.Paged) { Time = time, BatchCommands = 1_000_000 };
+        replica.Start(isOnDisk: true);
+        for (var i = 0; i < 15; i++)
+        {
+            time.Advance(TimeSpan.FromSeconds(10));
+            replica.Commit(KeyValueCommand.Increment("n"u8, 1));
+        }
+
+        replica.Start(isOnDisk: true);
+
+        Assert.Equal(3, replica.Replayed);
+    }
+
+    [Fact]
     public void Reads_cause_no_write_batch_until_the_compactions_have_caught_up()
     {
         var (time, written) = (new ManualTime(), 0);
