@@ -5,7 +5,7 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace HotStuff.Typed;
 
-/// <summary>Describes tables and records in one version of the rules, for a contract file or for the <see cref="StoredContract"/>.</summary>
+/// <summary>Describes tables and records in one version of the rules, for a contract file or the <see cref="StoredContract"/>.</summary>
 /// <remarks>
 /// The stored lines are part of typed format 6, and the same for all builds that store the same bytes. So they number the service's types,
 /// whose names may change.

@@ -118,8 +118,8 @@ internal sealed class StoredContract(Declarations declarations, MachineState sta
 
         for (entries.Seek(Timers); entries.IsValid && entries.Key.StartsWith(Timers); entries.Next())
         {
-            if (!entries.IsRemoval && declarations.Find(Envelope.NameOf(entries.Value), isQuery: false, version) is { IsOfPart: false } timer)
-                _subjects.Add(SubjectOf(timer));
+            if (!entries.IsRemoval && declarations.Find(Envelope.NameOf(entries.Value), isQuery: false, version) is { IsOfPart: false } own)
+                _subjects.Add(SubjectOf(own));
         }
     }
 

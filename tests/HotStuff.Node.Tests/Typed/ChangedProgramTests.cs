@@ -85,7 +85,7 @@ public sealed partial class ChangedProgramTests
 
     [Theory]
     [InlineData(5)]
-    [InlineData(6)]
+    [InlineData(Latest.Format)]
     public void A_changed_program_reads_every_row_index_and_timer_as_before_or_does_not_start(int writtenIn)
     {
         var snapshot = Write(writtenIn);

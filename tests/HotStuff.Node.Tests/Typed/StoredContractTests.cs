@@ -52,7 +52,7 @@ public sealed class StoredContractTests
     [Theory]
     [Trait("Run", "long")]
     [InlineData(5)]
-    [InlineData(6)]
+    [InlineData(Latest.Format)]
     public async Task A_build_that_adds_an_index_does_not_start_after_a_checkpoint_and_the_previous_one_does(int format)
     {
         await using var cluster = await CreateAsync(format);
@@ -81,8 +81,8 @@ public sealed class StoredContractTests
 
     [Theory]
     [InlineData(5, 40_000, false)]
-    [InlineData(6, 40_000, true)]
-    [InlineData(6, 20_000, false)]
+    [InlineData(Latest.Format, 40_000, true)]
+    [InlineData(Latest.Format, 20_000, false)]
     public void What_a_small_command_writes_counts_towards_the_next_snapshot(int format, int bytes, bool isDue)
     {
         var formats = Consensus.Tests.Formats.Default;

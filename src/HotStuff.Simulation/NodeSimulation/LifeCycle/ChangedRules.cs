@@ -27,7 +27,8 @@ internal sealed class ChangedRules(NodeWorld world, Drive drive, DateTimeOffset 
             {
                 world.Note($"{node.Id} gets a build with changed rules");
                 world.Count("starts with changed rules");
-                node.NextBuild = new ChangedRules(world, drive, time, status.Checkpoint > Height.Genesis && status.Executed.Number % 2 == 0);
+                var addsIndex = status.Checkpoint > Height.Genesis && status.Executed.Number % 2 == 0;
+                node.NextBuild = new ChangedRules(world, drive, time, addsIndex);
             }
 
             if (kills)
