@@ -64,6 +64,12 @@ public sealed class ClientCapabilities
 
     internal Func<CancellationToken, Task<ClientMember?>> Member { get; init; } = _ => Task.FromResult<ClientMember?>(null);
 
+    /// <inheritdoc cref="MemberUsers.Of" path="/summary"/>
+    internal Func<CancellationToken, Task<MemberUsers?>> Users { get; init; } = _ => Task.FromResult<MemberUsers?>(null);
+
+    /// <summary>The users in <see cref="QueryOwnReplica"/>. It needs no network, and an observer's users are never its grant's.</summary>
+    internal Func<CancellationToken, Task<MemberUsers?>> UsersOfOwnReplica { get => field ?? Users; init; }
+
     /// <summary>Returns the client's member, or null if the client has no grant. It connects if necessary.</summary>
     /// <exception cref="HotStuffClientException">The client cannot connect, or its grant is from no authority of the chain.</exception>
     public Task<ClientMember?> GetMemberAsync(CancellationToken cancellationToken = default) => Member(cancellationToken);

@@ -19,6 +19,9 @@ public sealed class ClientMember
     /// <summary>Whether the latest epoch has no other authority.</summary>
     public bool IsAlone { get; private init; }
 
+    /// <summary>The name with which the member has joined, or else its id. Unlike its current name, it never changes.</summary>
+    internal string FirstName { get => field ?? Id; private init; }
+
     /// <summary>Finds the member of an authority key in the terms of all epochs, oldest first.</summary>
     /// <exception cref="HotStuffClientException">No epoch has the key, so its member is unknown.</exception>
     internal static ClientMember Of(string key, IReadOnlyList<ProtocolLimits> epochs)
@@ -29,6 +32,7 @@ public sealed class ClientMember
         var (number, first) = epochs.Index().First(epoch => epoch.Item.Authorities?.Keys.Any(one => owners.IdOf(one) == id) == true);
         return new ClientMember(id)
         {
+            FirstName = first.Owners.Of(id)?.Name ?? id,
             FirstTypedFormat = first.TypedFormat,
             JoinedUnnamed = number > 0 && first.Owners.Of(id) is null,
             IsAlone = epochs[^1].Authorities?.Keys is [_],

@@ -56,6 +56,7 @@ public sealed class HotStuffClient : IHotStuffClient
         Member = _ => Task.FromResult(_credentials is null
             ? null
             : ClientMember.Of(_credentials.Grant.AuthorityKey, [.. _connection.Epochs.All.Select(epoch => epoch.Limits)])),
+        Users = _ => Task.FromResult(MemberUsers.Of(_credentials?.Grant, [.. _connection.Epochs.All.Select(epoch => epoch.Limits)])),
         TrySubscribe = (topic, after) => _connection.Subscriptions.TryOpen(topic, after, ClientId),
         StatusOfQuorum = (timeout, cancellation) =>
             _connection.Queries.StatusOfQuorumAsync(_connection.Links.Latest, timeout, cancellation),

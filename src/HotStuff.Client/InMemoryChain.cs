@@ -35,7 +35,14 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
     /// <summary>An owner is a member from its first client on.</summary>
     private EpochOwners EpochOwners => _access?.Owners ?? EpochOwners.None;
 
-    private ExecutionRules Rules => new(Limits, Version, _access?.Owners) { BeginsVersionsAtOnce = true };
+    private ExecutionRules Rules => new(Limits, Version, _access?.Owners)
+    {
+        BeginsVersionsAtOnce = true,
+        UsersHaveMembers = UserNames.HaveMembers(_firstLimits ?? Limits),
+    };
+
+    /// <summary>All members count as founders.</summary>
+    private ProtocolLimits Genesis => (_firstLimits ?? Limits) with { Authorities = _access?.Authorities, Owners = Owners };
 
     private DateTimeOffset Now => clock.GetUtcNow() is var now && now > _time ? now : _time;
 
@@ -52,9 +59,9 @@ internal sealed class InMemoryChain(IStateMachine machine, ProtocolLimits limits
         return table;
     }
 
-    /// <summary>All members count as founders.</summary>
-    public ClientMember MemberOf(ClientGrant grant) =>
-        ClientMember.Of(grant.AuthorityKey, [(_firstLimits ?? Limits) with { Authorities = _access!.Authorities, Owners = Owners }]);
+    public ClientMember MemberOf(ClientGrant grant) => ClientMember.Of(grant.AuthorityKey, [Genesis]);
+
+    public MemberUsers? UsersOf(ClientGrant? grant) => MemberUsers.Of(grant, [Genesis]);
 
     /// <summary>Lists an owner, unless it is listed already.</summary>
     public void NameOwner(string id, string name)

@@ -88,6 +88,7 @@ public sealed class InMemoryClient : IHotStuffClient
         Limits = () => _chain.Limits,
         MaxCommandBytesEver = () => MaxCommandBytes,
         Member = cancellation => Run(() => _grant is null or { IsObserver: true } ? null : _chain.MemberOf(_grant), cancellation),
+        Users = cancellation => Run(() => _chain.UsersOf(_grant), cancellation),
         QueryOwnReplica = (query, cancellation) =>
             Run(() => new OwnAnswer(Query(query), new Height(_chain.Height), _chain.Time, IsFollowing: true), cancellation),
         Observer = _grant is { IsObserver: true } ? new(cancellation => Run(() => new Height(_chain.Height), cancellation)) : null,

@@ -50,6 +50,10 @@ public sealed class ReconnectingClient(ClientOptions options) : IHotStuffClient,
         Member = cancellation => options.Credentials is null
             ? Task.FromResult<ClientMember?>(null)
             : UseAsync(client => client.Capabilities.Member(cancellation), cancellation),
+        Users = cancellation => options.Credentials is null || !UserNames.HaveMembers(options.Genesis.Limits)
+            ? Task.FromResult<MemberUsers?>(null)
+            : UseAsync(client => client.Capabilities.Users(cancellation), cancellation),
+        UsersOfOwnReplica = cancellation => Own!.UsersAsync(cancellation),
         QueryOwnReplica = Own is { } own ? (query, cancellation) => own.QueryAsync(query, Height.Genesis, cancellation) : null,
         TrySubscribe = (topic, after) => _client?.Capabilities.TrySubscribe(topic, after),
         StatusOfQuorum = (timeout, cancellation) =>

@@ -122,7 +122,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     Genesis IEpochNode.RecentGenesis => _opened.Epochs.Now.RecentGenesis;
 
-    bool IEpochNode.IsRemoved => _opened.Epochs.Now.HasRemoved(Self);
+    bool IEpochNode.IsRemoved => _opened.Epochs.Now.IsRemoved;
 
     Validator IEpochNode.Locate(Validator validator) =>
         validator.Replica == Self ? Description : _opened.Epochs.Addresses.Present(validator);

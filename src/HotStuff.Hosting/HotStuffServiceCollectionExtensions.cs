@@ -3,6 +3,7 @@ using HotStuff.StateMachine;
 using HotStuff.Typed;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Mvc.ApiExplorer;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.SignalR;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -56,19 +57,15 @@ public static class HotStuffServiceCollectionExtensions
         this IServiceCollection services, Action<HotStuffReplicaOptions>? configure = null)
         where TStateMachine : TypedStateMachine => services.AddReplica(typeof(TStateMachine), configure).AddTicker();
 
-    /// <summary>Adds a singleton <see cref="TypedClient"/>, on the client of <see cref="AddHotStuffClient"/>.</summary>
+    /// <summary>Adds a <see cref="TypedClient"/>, on the client of <see cref="AddHotStuffClient"/>. Any service may inject it.</summary>
     /// <remarks>
-    /// The client puts the caller's name into each <see cref="IUserRequest"/>. Routes, controllers and hubs reject the JSON of a request
-    /// or its parts if it has unknown, missing or null properties.
+    /// The client of a route, a controller, a hub or a scoped service puts the caller's name into each <see cref="IUserRequest"/>. The
+    /// JSON, form or query string of a request is rejected if it has unknown, missing or null properties.
     /// </remarks>
     public static IServiceCollection AddTypedClient(this IServiceCollection services, Action<HotStuffClientOptions>? configure = null)
     {
         AddWebDefaults(services);
-        services.AddHotStuffClient(configure).TryAddSingleton(provider => new TypedClient(provider.GetRequiredService<IHotStuffClient>())
-        {
-            Patience = provider.GetRequiredService<IOptions<HotStuffClientOptions>>().Value.Patience ?? TypedClient.DefaultPatience,
-            Users = provider.GetRequiredService<EndUsers>(),
-        });
+        services.AddHotStuffClient(configure).TryAddTransient(scope => scope.GetRequiredService<HostClients>().Of(scope));
         return services;
     }
 
@@ -135,12 +132,17 @@ public static class HotStuffServiceCollectionExtensions
             return;
         services.AddHttpContextAccessor()
             .AddSingleton<EndUsers>()
+            .AddSingleton<HostClients>()
+            .AddScoped<HostCall>()
+            .AddTransient<IStartupFilter, HttpCalls>()
             .AddSingleton<HubCalls>()
             .Configure<HubOptions>(hubs => hubs.AddFilter<HubCalls>())
             .PostConfigure<Microsoft.AspNetCore.Http.Json.JsonOptions>(routes => StrictRequests.AddTo(routes.SerializerOptions))
             .PostConfigure<Microsoft.AspNetCore.Mvc.JsonOptions>(controllers => StrictRequests.AddTo(controllers.JsonSerializerOptions))
             .Configure<JsonHubProtocolOptions>(hubs => hubs.PayloadSerializerOptions.Converters.Add(new HubCalls.KeyConverter()))
             .PostConfigure<JsonHubProtocolOptions>(hubs => StrictRequests.AddTo(hubs.PayloadSerializerOptions))
+            .AddSingleton<MatcherPolicy, StrictRouteFields>()
+            .PostConfigure<Microsoft.AspNetCore.Mvc.MvcOptions>(controllers => StrictModelFields.AddTo(controllers.ModelBinderProviders))
             .AddTransient<IApiDescriptionProvider, TypedApiDescriptions>();
     }
 

@@ -50,6 +50,9 @@ public readonly record struct CommandContext
     /// <summary>The epoch's <see cref="ProtocolLimits.TypedFormat"/>.</summary>
     internal int TypedFormat { get; init; }
 
+    /// <inheritdoc cref="QueryContext.UsersHaveMembers"/>
+    internal bool UsersHaveMembers { get; init; }
+
     /// <summary>See <see cref="ChainFormat.BeginsVersionsInSteps"/>. False for a chain in memory, where no host adds the blocks.</summary>
     internal bool BeginsVersionsInSteps { get; init; }
 

@@ -16,6 +16,9 @@ public readonly record struct QueryContext
     /// <summary>The version of the rules in the genesis file; 0 without one.</summary>
     internal int FirstVersion { get; init; }
 
+    /// <summary>Whether the chain has <see cref="UserNames"/>.</summary>
+    internal bool UsersHaveMembers { get; init; }
+
     /// <inheritdoc cref="ChainFormat.SeparatesAuthorities"/>
     internal bool SeparatesAuthorities { get; init; }
 }

@@ -11,8 +11,11 @@ public interface ICommand : ICommand<Nothing>;
 /// <typeparam name="TAnswer">The return type of the state machine's <c>Query</c> method for it.</typeparam>
 public interface IQuery<TAnswer>;
 
-/// <summary>A command or query that names the end user for whom a member sends it.</summary>
-/// <remarks>The name is the member's word: replicas verify the member, and not its users.</remarks>
+/// <summary>A command or query, or a part of one, that names the end user for whom a member sends it.</summary>
+/// <remarks>
+/// The name begins with the member, as in <c>alpha/ann</c>, which replicas verify. The rest is the member's word. On a chain that was
+/// founded before typed format 6, names lack the member.
+/// </remarks>
 public interface IUserRequest
 {
     /// <summary>The user; null for none. A host's client sets it to the caller, or as in <see cref="TypedClient.ForUser"/>.</summary>

@@ -20,7 +20,7 @@ public sealed class TypedClient
     private readonly TimeProvider _clock;
     private readonly Submitter _submitter;
     private readonly ConcurrentDictionary<Type, (ReadWindow Queries, ReadWindow OrderedReads, ReadWindow OwnQueries)> _windows = new();
-    private readonly Func<string?>? _namedUser;
+    private readonly Sender? _sender;
 
     /// <summary>
     /// Wraps a client, which the caller must still dispose. With an <see cref="InMemoryClient"/>, both use the same clock.
@@ -33,10 +33,11 @@ public sealed class TypedClient
         _submitter = new Submitter(client);
     }
 
-    private TypedClient(TypedClient shared, string? user)
+    /// <summary>Shares the session and the windows of another client.</summary>
+    internal TypedClient(TypedClient shared, IEndUsers? users, Sender? sender = null)
     {
         (_client, _clock, _submitter, _windows) = (shared._client, shared._clock, shared._submitter, shared._windows);
-        (Patience, Users, _namedUser) = (shared.Patience, shared.Users, () => user);
+        (Patience, Users, _sender) = (shared.Patience, users, sender);
     }
 
     /// <summary>
@@ -56,12 +57,12 @@ public sealed class TypedClient
     /// <summary>Whether all queries go to the host's own replica, and nothing can be ordered.</summary>
     private bool IsObserver => ClientCapabilities.Of(_client).Observer is not null;
 
-    /// <summary>The users of this client's host. A client without a host sends each request as it is.</summary>
-    internal IEndUsers? Users { get; init; }
+    /// <summary>The users of this client's host. Without a host, each request names its own user.</summary>
+    internal IEndUsers? Users { get; }
 
     /// <summary>Returns a client that sends each <see cref="IUserRequest"/> for this user, as a background job must.</summary>
-    /// <param name="user">The user's name in the rules; null for the member itself.</param>
-    public TypedClient ForUser(string? user) => new(this, user);
+    /// <param name="user">The user's name, such as <c>ann</c>, or <c>alpha/ann</c> from a row; null for the member itself.</param>
+    public TypedClient ForUser(string? user) => new(this, Users, new Sender(user, IsCaller: false));
 
     /// <summary>Submits a command, and retries until there is a response. The command runs at most once.</summary>
     /// <param name="command">The command.</param>
@@ -110,7 +111,7 @@ public sealed class TypedClient
         using var span = RequestSpan.Start("read", query);
         try
         {
-            return await ForUserAsync(query, AskAsync);
+            return await ForUserAsync(query, AskAsync, cancellationToken);
         }
         catch (Exception exception) when (span.Fail(exception))
         {
@@ -174,6 +175,7 @@ public sealed class TypedClient
     {
         await CallerContext.LeaveAsync();
         ArgumentOutOfRangeException.ThrowIfNegative(number);
+        Users?.Admit();
         // A query sees this client's commands. Without one, replicas that are behind could deny the change.
         if (!IsObserver)
             await TickAsync(cancellationToken);
@@ -204,7 +206,7 @@ public sealed class TypedClient
         using var span = RequestSpan.Start("query", query);
         try
         {
-            return await ForUserAsync(query, AskAsync);
+            return await ForUserAsync(query, AskAsync, cancellationToken);
         }
         catch (Exception exception) when (span.Fail(exception))
         {
@@ -240,7 +242,7 @@ public sealed class TypedClient
         using var span = RequestSpan.Start("query", query);
         try
         {
-            return await ForUserAsync(query, AskAsync);
+            return await ForUserAsync(query, AskAsync, cancellationToken, isOwn: true);
         }
         catch (Exception exception) when (span.Fail(exception))
         {
@@ -273,6 +275,7 @@ public sealed class TypedClient
     public async Task<IReadOnlyList<ChainOwner>> GetOwnersAsync(CancellationToken cancellationToken = default)
     {
         await CallerContext.LeaveAsync();
+        Users?.Admit();
         if (await _client.TryQueryLatestAsync(OwnersQuery.Request, cancellationToken) is { } latest)
             return OwnersQuery.Read(latest.Result.Span);
         // A query sees this client's commands. Without one, a faulty replica and a slow one could agree on the owners of an old epoch.
@@ -291,6 +294,7 @@ public sealed class TypedClient
     public async IAsyncEnumerable<Change> ChangesAfterAsync(
         ChangePosition position, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
+        Users?.Admit();
         var reader = ChangeReader.After(_client, position);
         while (true)
         {
@@ -327,6 +331,7 @@ public sealed class TypedClient
     public async Task TickAsync(CancellationToken cancellationToken = default)
     {
         await CallerContext.LeaveAsync();
+        Users?.Admit();
         await _submitter.SubmitAsync(Envelope.Tick, "a tick", Patience, withReceipt: false, cancellationToken);
     }
 
@@ -348,6 +353,7 @@ public sealed class TypedClient
 
     private async IAsyncEnumerable<CopyUpdate> CopyFromAsync(CopyPosition start, [EnumeratorCancellation] CancellationToken cancellation)
     {
+        Users?.Admit();
         var reader = new CopyReader(_client, start);
         while (true)
         {
@@ -364,7 +370,7 @@ public sealed class TypedClient
         using var span = RequestSpan.Start("send", command);
         try
         {
-            return await ForUserAsync(command, SubmitAsync);
+            return await ForUserAsync(command, SubmitAsync, cancellation, isNamed);
         }
         catch (Exception exception) when (span.Fail(exception))
         {
@@ -381,9 +387,11 @@ public sealed class TypedClient
                 Calls.Of(ofUser, _client));
             var (answer, receipt) = await _submitter.SubmitAsync(bytes, command.GetType().Name, Patience, withReceipt, cancellation);
             // The first call may have run before the rules knew the name.
-            if (isNamed && answer.Span is [(byte)AnswerKind.RequestReused] && UserRequests.ForEarlierRules(ofUser) is { } nameless)
+            object tried = ofUser;
+            while (isNamed && answer.Span is [(byte)AnswerKind.RequestReused] && UserRequests.ForEarlierRules(tried) is { } earlier)
             {
-                var first = _submitter.FindAsync(Calls.IdOf(request!, command), Calls.Of(nameless, _client), withReceipt, cancellation);
+                tried = earlier;
+                var first = _submitter.FindAsync(Calls.IdOf(request!, command), Calls.Of(earlier, _client), withReceipt, cancellation);
                 (answer, receipt) = await first ?? (answer, receipt);
             }
 
@@ -397,7 +405,7 @@ public sealed class TypedClient
         using var span = RequestSpan.Start("read", query);
         try
         {
-            return await ForUserAsync(query, named => OrderAsync(named, withReceipt, cancellation));
+            return await ForUserAsync(query, named => OrderAsync(named, withReceipt, cancellation), cancellation);
         }
         catch (Exception exception) when (span.Fail(exception))
         {
@@ -429,8 +437,19 @@ public sealed class TypedClient
 
     private byte[] BytesOf(object query) => [(byte)RequestKind.Query, .. Calls.Of(query, _client)];
 
-    private Task<T> ForUserAsync<TRequest, T>(TRequest request, Func<TRequest, Task<T>> send) =>
-        request is IUserRequest && (_namedUser is not null || Users is not null)
-            ? UserRequests.SendAsync(request, _namedUser is null ? Users!.CurrentName() : _namedUser(), send)
-            : send(request);
+    private async Task<T> ForUserAsync<TRequest, T>(
+        TRequest request, Func<TRequest, Task<T>> send, CancellationToken cancellation, bool isNamed = false, bool isOwn = false)
+        where TRequest : class
+    {
+        Users?.Admit();
+        if (!UserRequests.MayHaveUser(request))
+            return await send(request);
+        var sender = _sender ?? (Users is null ? null : new Sender(Users.CurrentName(), IsCaller: true));
+        var capabilities = ClientCapabilities.Of(_client);
+        var users = sender is { Name: null } ? null
+            : isOwn ? await capabilities.UsersOfOwnReplica(cancellation)
+            : await _submitter.UsersAsync(Patience, isNamed, cancellation);
+        var named = (TRequest)UserRequests.Named(request, sender, users);
+        return await (sender is null ? send(named) : UserRequests.SendAsync(named, send));
+    }
 }

@@ -25,10 +25,11 @@ builder.Services.AddHealthChecks();
 
 var app = builder.Build();
 app.UseRefusals<RefusalKind>(_ => 409);
+var api = app.MapGroup("").AllowAnonymous();
 app.MapHealthChecks("/health");
 
 // Each value repeats the text, and ends with its number.
-app.MapPut("/lots/{lot}", (
+api.MapPut("/lots/{lot}", (
     string lot, int count, int bytes, string text, string readers, DateTimeOffset? eraseAt, PrivateValueClient values, TypedClient chain) =>
     EachAsync((count + PerPart - 1) / PerPart, InFlight / PerPart, async part =>
     {
@@ -37,20 +38,20 @@ app.MapPut("/lots/{lot}", (
             values.ShareAsync(new MemoryStream(Content(text, number, bytes)), readers.Split(','), eraseAt, request: $"{lot}/{number}")));
         await chain.SendAsync(new Store(lot, part, [.. shared]));
     }));
-app.MapDelete("/lots/{lot}", async (string lot, TypedClient chain) =>
+api.MapDelete("/lots/{lot}", async (string lot, TypedClient chain) =>
     await EachAsync((await CountAsync(lot, chain)).Count, 8, part => chain.SendAsync(new Erase(lot, part))));
-app.MapGet("/lots/{lot}", async (string lot, TypedClient chain) => (await CountAsync(lot, chain)).Aggregate(
+api.MapGet("/lots/{lot}", async (string lot, TypedClient chain) => (await CountAsync(lot, chain)).Aggregate(
     new Counts(0, 0, 0, 0), (a, b) => new(a.Values + b.Values, a.Erased + b.Erased, a.Undelivered + b.Undelivered, a.Held + b.Held)));
-app.MapGet("/lots/{lot}/{number}", async (string lot, int number, PrivateValueClient values, TypedClient chain) =>
+api.MapGet("/lots/{lot}/{number}", async (string lot, int number, PrivateValueClient values, TypedClient chain) =>
     Results.File(await values.OpenAsync(await FindAsync(lot, number, chain))));
-app.MapGet("/lots/{lot}/{number}/value", FindAsync);
-app.MapDelete("/lots/{lot}/{number}", async (string lot, int number, PrivateValueClient values, TypedClient chain) =>
+api.MapGet("/lots/{lot}/{number}/value", FindAsync);
+api.MapDelete("/lots/{lot}/{number}", async (string lot, int number, PrivateValueClient values, TypedClient chain) =>
     await values.EraseAsync(await FindAsync(lot, number, chain)));
 
 // The benchmark's routes return seconds.
-app.MapPost("/plain", (int count, TypedClient chain) =>
+api.MapPost("/plain", (int count, TypedClient chain) =>
     TimeAsync(() => EachAsync(count, InFlight, number => chain.SendAsync(new Add($"sum-{number % 1000}", 1)))));
-app.MapPost("/small", (int count, string reader, PrivateValueClient values, TypedClient chain) => TimeAsync(async () =>
+api.MapPost("/small", (int count, string reader, PrivateValueClient values, TypedClient chain) => TimeAsync(async () =>
 {
     var (lot, content, last) = ($"{Guid.NewGuid()}", Content("value", 0, 1000), new ConcurrentQueue<PrivateValue>());
     await EachAsync(count / PerPart, InFlight / PerPart, async part =>
@@ -62,12 +63,12 @@ app.MapPost("/small", (int count, string reader, PrivateValueClient values, Type
     });
     await EachAsync(last.Count, 16, _ => last.TryDequeue(out var value) ? WhenDeliveredAsync(value, values) : Task.CompletedTask);
 }));
-app.MapPut("/files/{lot}", (string lot, string reader, Stream body, PrivateValueClient values, TypedClient chain) => TimeAsync(async () =>
+api.MapPut("/files/{lot}", (string lot, string reader, Stream body, PrivateValueClient values, TypedClient chain) => TimeAsync(async () =>
 {
     var value = await values.ShareAsync(body, [reader]);
     await chain.SendAsync(new Store(lot, 0, [value]));
 }));
-app.MapGet("/files/{lot}", (string lot, PrivateValueClient values, TypedClient chain) =>
+api.MapGet("/files/{lot}", (string lot, PrivateValueClient values, TypedClient chain) =>
     TimeAsync(async () => await (await values.OpenAsync(await FindAsync(lot, 0, chain))).DisposeAsync()));
 await app.RunAsync();
 

@@ -11,12 +11,13 @@ builder.Services.AddHealthChecks().AddHotStuffReplica();
 
 var app = builder.Build();
 app.UseRefusals<Problem>(_ => 409);
+var api = app.MapGroup("").AllowAnonymous();
 
 // The host makes up the content, which saves the CPU time of sending and parsing it.
-app.MapPost("/documents/{document}", (long document, int bytes, RequestId id, TypedClient notary) =>
+api.MapPost("/documents/{document}", (long document, int bytes, RequestId id, TypedClient notary) =>
     notary.SendAsync(new Register(document, Convert.ToBase64String(RandomNumberGenerator.GetBytes(bytes / 4 * 3))), id));
-app.MapGet("/numbers", (long first, int count, TypedClient notary) => notary.ReadAsync(new GetNumbers(first, count)));
-app.MapGet("/executed", () => Notary.Executed);
+api.MapGet("/numbers", (long first, int count, TypedClient notary) => notary.ReadAsync(new GetNumbers(first, count)));
+api.MapGet("/executed", () => Notary.Executed);
 app.MapChanges("/changes").AllowAnonymous();
 app.MapHealthChecks("/health", new()
 {

@@ -8,8 +8,10 @@ namespace HotStuff.Client;
 /// <remarks>An observer is always queried as itself. A validator checks the grant as it does for any client.</remarks>
 internal interface IOwnReplica
 {
-    /// <summary>Whether the last epoch that lists the replica has it as an observer.</summary>
-    bool IsObserver { get; }
+    /// <summary>The replica as a caller, if the last epoch that lists it has it as an observer.</summary>
+    ClientGrant? Observer { get; }
+
+    bool IsObserver => Observer is not null;
 
     /// <summary>The height of the last block executed.</summary>
     Height Height { get; }
@@ -18,6 +20,10 @@ internal interface IOwnReplica
 
     /// <summary>Why no query gets an answer now; null if queries run.</summary>
     string? WhyUnreadable(ClientGrant? grant);
+
+    /// <summary>Waits until the replica has a state of at least that height.</summary>
+    /// <exception cref="HotStuffClientException">The replica cannot answer.</exception>
+    Task WhenReadableAsync(Height atLeast, ClientGrant? grant, CancellationToken cancellation);
 
     /// <summary>Waits until the replica has a state of at least that height, and queries it.</summary>
     /// <exception cref="HotStuffClientException">The replica cannot answer, or the query was denied or has failed.</exception>

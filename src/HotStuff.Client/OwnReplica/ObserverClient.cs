@@ -28,6 +28,7 @@ internal sealed class ObserverClient(OwnReads own, ReconnectingClient validators
         StatusOfQuorum = (_, _) => Task.FromResult<IReadOnlyList<NodeStatus?>>(
             [new NodeStatus { Replica = default, View = default, Leader = default, Committed = Height, Executed = Height }]),
         QueryOwnReplica = (query, cancellation) => AskAsync(query, Height.Genesis, cancellation),
+        UsersOfOwnReplica = own.UsersAsync,
         Observer = new(cancellation => ChainPoller.RecentHeightAsync(validators, cancellation)),
     };
 

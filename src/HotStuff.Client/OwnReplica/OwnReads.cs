@@ -18,14 +18,26 @@ internal sealed class OwnReads(ClientOptions options, Task<IOwnReplica> started)
     private ClientGrant? Grant => options.Credentials?.Grant;
 
     /// <inheritdoc cref="IOwnReplica.QueryAsync"/>
-    public async Task<OwnAnswer> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellation)
+    public Task<OwnAnswer> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellation) =>
+        UseAsync((replica, deadline) => replica.QueryAsync(query, atLeast, Grant, deadline), atLeast, cancellation);
+
+    /// <summary>A new replica knows whether it is an observer only once it has caught up with its first epoch.</summary>
+    public Task<MemberUsers?> UsersAsync(CancellationToken cancellation) => UseAsync(
+        async (replica, deadline) =>
+        {
+            await replica.WhenReadableAsync(Height.Genesis, Grant, deadline);
+            return MemberUsers.Of(replica.Observer ?? Grant, [.. replica.Epochs.All.Select(epoch => epoch.Limits)]);
+        },
+        Height.Genesis,
+        cancellation);
+
+    private async Task<T> UseAsync<T>(Func<IOwnReplica, CancellationToken, Task<T>> use, Height atLeast, CancellationToken cancellation)
     {
         await CallerContext.LeaveAsync();
         using var deadline = new Deadline(ClientOptions.ForTimer(options.OverallTimeout), options.TimeProvider, cancellation);
         try
         {
-            var replica = await started.WaitAsync(deadline.Token);
-            return await replica.QueryAsync(query, atLeast, Grant, deadline.Token);
+            return await use(await started.WaitAsync(deadline.Token), deadline.Token);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

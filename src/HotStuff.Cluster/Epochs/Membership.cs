@@ -77,6 +77,9 @@ internal sealed record Membership
     /// <summary>Whether this node is an observer, as far as it knows. It may not have reached the epoch that adds it yet.</summary>
     public bool IsObserver => Observers.Contains(Self);
 
+    /// <summary>Whether this node has left. Its links may end before it gets that epoch, so the peers' client ports count too.</summary>
+    public bool IsRemoved => HasRemoved(Self) || Certified?.Latest.HasRemoved(Self) == true;
+
     /// <summary>Whether another validator exists, from which this node can fetch a lost state.</summary>
     public bool HasPeers => Current.Validators.Any(validator => validator.Replica != Self);
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using HotStuff.Web;
 using Microsoft.AspNetCore.Authentication;
-using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -14,10 +13,10 @@ internal static class StreamAccess
     // Timers have a limit of 49 days. The subscriber reconnects.
     private static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(30);
 
-    /// <summary>Null if the stream may begin. The default and fallback policies are not enough, because they admit every user.</summary>
+    /// <summary>Null if the stream may begin.</summary>
     public static IResult? Refusal(HttpContext http, TimeProvider time)
     {
-        if (ApiToken.WasShown(http) != true && http.GetEndpoint()?.Metadata.Any(SaysWhoMayRead) != true
+        if (ApiToken.WasShown(http) != true && http.GetEndpoint()?.Metadata.Any(EndUsers.SaysWhoMayCall) != true
             && !http.RequestServices.GetRequiredService<IHostEnvironment>().IsDevelopment())
         {
             const string Detail = "this stream has the data of all users, so the host must say who may read it: "
@@ -40,7 +39,4 @@ internal static class StreamAccess
             ? TimeSpan.FromSeconds(Math.Clamp(left, 0, MaxLifetime.TotalSeconds))
             : Timeout.InfiniteTimeSpan;
     }
-
-    private static bool SaysWhoMayRead(object metadata) =>
-        metadata is IAllowAnonymous or AuthorizationPolicy or IAuthorizeData { Policy.Length: > 0 } or IAuthorizeData { Roles.Length: > 0 };
 }

@@ -1,9 +1,9 @@
 using System.Security.Claims;
-using HotStuff.Typed;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -13,7 +13,7 @@ namespace HotStuff.Hosting;
 internal sealed record UserNaming(Func<ClaimsPrincipal, string?>? NameOf);
 
 /// <summary>Tells the callers of a host apart, in request identifiers and in requests. It refuses a caller whom it cannot name.</summary>
-internal sealed class EndUsers(IServiceProvider services) : IEndUsers
+internal sealed class EndUsers(IServiceProvider services)
 {
     private const string MachinePrefix = "client_id=";
     private const int MaxLoggedRefusals = 100;
@@ -24,16 +24,25 @@ internal sealed class EndUsers(IServiceProvider services) : IEndUsers
 
     private readonly Func<ClaimsPrincipal, string?>? _nameOf = services.GetService<UserNaming>()?.NameOf;
     private readonly bool _hasSchemes = services.GetService<IOptions<AuthenticationOptions>>()?.Value.Schemes.Any() == true;
-    private readonly IHttpContextAccessor? _requests = services.GetService<IHttpContextAccessor>();
+    private readonly bool _isDevelopment = services.GetService<IHostEnvironment>()?.IsDevelopment() == true;
     private readonly KnownIssuers _issuers = new(() => services.GetService<ClientConfiguration>()?.Genesis);
     private readonly HashSet<string> _logged = new(StringComparer.Ordinal);
 
-    public string? CurrentName()
+    /// <summary>Whether nobody has authenticated the caller, and nothing says that it may act as the member all the same.</summary>
+    public bool IsStranger(HostCaller caller) =>
+        !_isDevelopment && IsAnonymous(caller.User) && ApiToken.WasShown(caller.Http) != true
+        && caller.Http?.GetEndpoint()?.Metadata.Any(SaysWhoMayCall) != true
+        && caller.Method?.GetCustomAttributes(inherit: true).Any(SaysWhoMayCall) != true;
+
+    public BadHttpRequestException RefuseStranger() => Refuse(
+        "nobody has authenticated it, so it must not act as this member. Call UseApiToken, or authenticate users. "
+        + "If everyone who reaches the route may do so, add AllowAnonymous to it");
+
+    /// <summary>Null for the member itself.</summary>
+    public string? NameOf(HostCaller caller)
     {
-        var (user, http) = HubCalls.CurrentCaller(_requests?.HttpContext) ?? throw new InvalidOperationException(
-            "outside an HTTP request or a hub method, an IUserRequest needs its user: send it with client.ForUser(user), "
-            + "or with client.ForUser(null) for the member itself");
-        return IsMember(user, http) ? null : NameOf(user);
+        caller.RequireUnexpired?.Invoke();
+        return IsMember(caller.User, caller.Http) ? null : NameOf(caller.User);
     }
 
     public string NameOf(ClaimsPrincipal user)
@@ -50,6 +59,10 @@ internal sealed class EndUsers(IServiceProvider services) : IEndUsers
         : IsMember(user, http) ? key
         : IsAnonymous(user) && http?.GetEndpoint()?.Metadata.GetMetadata<IAllowAnonymous>() is not null ? $"\n\n{key}"
         : $"{Identify(user).Scope}\n{key}";
+
+    /// <summary>Whether an endpoint's metadata decides who gets in. The default and fallback policies admit every user.</summary>
+    public static bool SaysWhoMayCall(object metadata) =>
+        metadata is IAllowAnonymous or AuthorizationPolicy or IAuthorizeData { Policy.Length: > 0 } or IAuthorizeData { Roles.Length: > 0 };
 
     private static bool IsAnonymous(ClaimsPrincipal user) => !user.Identities.Any(identity => identity.IsAuthenticated);
 
@@ -74,7 +87,7 @@ internal sealed class EndUsers(IServiceProvider services) : IEndUsers
         return new(name, $"\n{name}", issuer is null || name.Contains(issuer, StringComparison.Ordinal) ? null : issuer);
     }
 
-    /// <summary>The holder of the API token is the member itself, and so is every caller of a host that authenticates nobody.</summary>
+    /// <summary>The holder of the API token is the member itself, like each admitted caller of a host without authentication.</summary>
     private bool IsMember(ClaimsPrincipal user, HttpContext? http) =>
         IsAnonymous(user) && (ApiToken.WasShown(http) ?? (!_hasSchemes && _nameOf is null));
 

@@ -1,51 +1,67 @@
-using System.Security.Claims;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.SignalR;
 
 namespace HotStuff.Hosting;
 
-/// <summary>Knows who has called the running method of a SignalR hub. With some transports, that method has no HttpContext.</summary>
+/// <summary>Makes each method of a SignalR hub a <see cref="HostCall"/>. With some transports, it runs outside any request.</summary>
 internal sealed class HubCalls(EndUsers users, TimeProvider? time = null) : IHubFilter
 {
-    private static readonly AsyncLocal<Call> Running = new();
-
     private readonly TimeProvider _time = time ?? TimeProvider.System;
-
-    /// <summary>The caller of the running hub method, or else of the request.</summary>
-    /// <returns>Null in work that outlives its hub method, because it may serve other users by now.</returns>
-    public static (ClaimsPrincipal User, HttpContext? Http)? CurrentCaller(HttpContext? request) =>
-        Running.Value is { } call ? (call.HasEnded ? null : call.Caller())
-        : request is null || request.GetEndpoint()?.Metadata.GetMetadata<HubMetadata>() is not null ? null
-        : (request.User, request);
 
     public async ValueTask<object?> InvokeMethodAsync(
         HubInvocationContext invocationContext, Func<HubInvocationContext, ValueTask<object?>> next)
     {
         var given = invocationContext;
-        using var call = Running.Value = new Call(given.Context, _time);
-        return await next(given.HubMethodArguments.Any(argument => argument is RequestId)
-            ? new(given.Context, given.ServiceProvider, given.Hub, given.HubMethod, [.. given.HubMethodArguments.Select(OfCaller)])
-            : given);
+        var caller = CallerOf(given.Context) with { Method = given.HubMethod };
+        var call = HostCall.Begin(given.ServiceProvider, () => caller);
+        try
+        {
+            return await next(given.HubMethodArguments.Any(argument => argument is RequestId)
+                ? new(given.Context, given.ServiceProvider, given.Hub, given.HubMethod, [.. given.HubMethodArguments.Select(OfCaller)])
+                : given);
+        }
+        finally
+        {
+            call.End(users.IsStranger(caller));
+        }
 
-        object? OfCaller(object? argument) =>
-            argument is RequestId id && call.Caller() is var (user, http)
-                ? new RequestId(users.IdentifierOf(id.Value, user, http))
-                : argument;
+        object? OfCaller(object? argument)
+        {
+            if (argument is not RequestId id)
+                return argument;
+            caller.RequireUnexpired!();
+            return new RequestId(users.IdentifierOf(id.Value, caller.User, caller.Http));
+        }
     }
 
-    public async Task OnConnectedAsync(HubLifetimeContext context, Func<HubLifetimeContext, Task> next)
+    public Task OnConnectedAsync(HubLifetimeContext context, Func<HubLifetimeContext, Task> next) => RunAsync(context, () => next(context));
+
+    public Task OnDisconnectedAsync(HubLifetimeContext context, Exception? exception, Func<HubLifetimeContext, Exception?, Task> next) =>
+        RunAsync(context, () => next(context, exception));
+
+    private async Task RunAsync(HubLifetimeContext context, Func<Task> next)
     {
-        using var call = Running.Value = new Call(context.Context, _time);
-        await next(context);
+        var caller = CallerOf(context.Context);
+        var call = HostCall.Begin(context.ServiceProvider, () => caller);
+        try
+        {
+            await next();
+        }
+        finally
+        {
+            call.End(users.IsStranger(caller));
+        }
     }
 
-    public async Task OnDisconnectedAsync(HubLifetimeContext context, Exception? exception, Func<HubLifetimeContext, Exception?, Task> next)
+    private HostCaller CallerOf(HubCallerContext connection) => new(connection.User ?? new(), connection.GetHttpContext(), () =>
     {
-        using var call = Running.Value = new Call(context.Context, _time);
-        await next(context, exception);
-    }
+        if (connection.GetHttpContext() is not { } http || StreamAccess.LifetimeOf(http, _time) != TimeSpan.Zero)
+            return;
+        // SignalR authenticates a connection only once. Its client reconnects with a new token.
+        connection.Abort();
+        throw new HubException("The connection's credentials have expired.");
+    });
 
     /// <summary>Reads a key from a string. Only a whole argument gets its caller's prefix, so no record may contain one.</summary>
     internal sealed class KeyConverter : JsonConverter<RequestId>
@@ -55,22 +71,5 @@ internal sealed class HubCalls(EndUsers users, TimeProvider? time = null) : IHub
 
         public override void Write(Utf8JsonWriter writer, RequestId value, JsonSerializerOptions options) =>
             writer.WriteStringValue(value.Value);
-    }
-
-    private sealed class Call(HubCallerContext connection, TimeProvider time) : IDisposable
-    {
-        public bool HasEnded { get; private set; }
-
-        public (ClaimsPrincipal User, HttpContext? Http) Caller()
-        {
-            var http = connection.GetHttpContext();
-            if (http is null || StreamAccess.LifetimeOf(http, time) != TimeSpan.Zero)
-                return (connection.User ?? new(), http);
-            // SignalR authenticates a connection only once. Its client reconnects with a new token.
-            connection.Abort();
-            throw new HubException("The connection's credentials have expired.");
-        }
-
-        public void Dispose() => HasEnded = true;
     }
 }

@@ -17,6 +17,9 @@ internal readonly record struct ExecutionRules(ProtocolLimits Limits, int Versio
     /// <inheritdoc cref="QueryContext.FirstVersion"/>
     public int FirstVersion { get; init; }
 
+    /// <inheritdoc cref="QueryContext.UsersHaveMembers"/>
+    public bool UsersHaveMembers { get; init; }
+
     /// <summary>Whether a version begins within one block in every format, because no host adds further blocks.</summary>
     public bool BeginsVersionsAtOnce { get; init; }
 
@@ -32,6 +35,7 @@ internal readonly record struct ExecutionRules(ProtocolLimits Limits, int Versio
         Version = Version,
         EpochOwners = Owners,
         TypedFormat = Limits.TypedFormat,
+        UsersHaveMembers = UsersHaveMembers,
         BeginsVersionsInSteps = Limits.Format.BeginsVersionsInSteps && !BeginsVersionsAtOnce,
         StorageQuota = Limits.StorageQuota,
         ResponseQuota = Limits.ResponseQuota,
@@ -42,6 +46,7 @@ internal readonly record struct ExecutionRules(ProtocolLimits Limits, int Versio
         Grant = grant,
         EpochOwners = Owners,
         FirstVersion = FirstVersion,
+        UsersHaveMembers = UsersHaveMembers,
         SeparatesAuthorities = Limits.Format.SeparatesAuthorities,
     };
 }

@@ -76,7 +76,11 @@ internal sealed partial class ReplicatedState
     internal EpochOwners? Owners => _clients.Access?.Owners;
 
     /// <summary>The rules of the last block's epoch.</summary>
-    internal ExecutionRules Rules => new(_limits, VersionIn(_epoch), Owners) { FirstVersion = VersionIn(Epoch.Genesis) };
+    internal ExecutionRules Rules => new(_limits, VersionIn(_epoch), Owners)
+    {
+        FirstVersion = VersionIn(Epoch.Genesis),
+        UsersHaveMembers = UserNames.HaveMembers(LimitsIn(Epoch.Genesis)),
+    };
 
     /// <inheritdoc cref="ClientTable.HistoryLedger"/>
     internal HistoryLedger? HistoryLedger => _clients.HistoryLedger;

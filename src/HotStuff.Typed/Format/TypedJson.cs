@@ -143,6 +143,7 @@ internal static class TypedJson
         if (type.Kind != JsonTypeInfoKind.Object)
             return;
         PartObjects.Watch(type);
+        UserParts.Watch(type);
         if (type is { PolymorphismOptions: null, Type.IsSealed: false })
             type.OnSerializing += value => RequireExact(value, type.Type);
         foreach (var member in type.Properties.ToList())

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -121,9 +122,12 @@ internal sealed class OffsetConverter : JsonConverter<DateTimeOffset>
     public override void WriteAsPropertyName(Utf8JsonWriter writer, DateTimeOffset value, JsonSerializerOptions options) =>
         Default.WriteAsPropertyName(writer, value, options);
 
+    public static bool HasOffset([NotNullWhen(true)] string? time) =>
+        time?.IndexOf('T', StringComparison.Ordinal) is > 0 and var start && time.AsSpan(start).ContainsAny("Z+-");
+
     private static void Check(string? time)
     {
-        if (time?.IndexOf('T', StringComparison.Ordinal) is not (> 0 and var start) || !time.AsSpan(start).ContainsAny("Z+-"))
+        if (!HasOffset(time))
             throw new JsonException("A time needs its offset, such as Z.");
         if (time.Contains("T24", StringComparison.Ordinal))
             throw new JsonException("A time's hour must be below 24.");

@@ -35,6 +35,8 @@ internal sealed class Declarations
             throw Mistake(problem);
         if (types.Select(MissingPart).FirstText() is { } missing)
             throw Mistake(missing);
+        if (Handlers.Select(handler => UserParts.Problem(handler.Request)).FirstText() is { } unwatched)
+            throw Mistake(unwatched);
         if (ResponseRetention.ProblemOf(machine) is { } retention)
             throw Mistake(retention);
     }

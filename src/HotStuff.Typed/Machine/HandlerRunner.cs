@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Text.Json;
 
 namespace HotStuff.Typed;
 
@@ -21,9 +20,11 @@ internal sealed class HandlerRunner(
         using var culture = new CultureScope(state.Format);
         try
         {
-            var record = JsonSerializer.Deserialize(Envelope.JsonOf(call), handler.JsonIn(state.JsonRules).Request);
+            var namesStranger = false;
+            var record = UserParts.Read(
+                Envelope.JsonOf(call), handler.JsonIn(state.JsonRules).Request, part => namesStranger |= state.IsStranger(part.User));
             var isKnown = record?.GetType() == handler.Request && !(record is IPartRequest ofPart && ofPart.Format > state.Clock.Format);
-            return isKnown ? new ParsedRequest(handler, record!) : null;
+            return isKnown ? new ParsedRequest(handler, record!) { NamesStranger = namesStranger } : null;
         }
         catch (Exception exception) when (isQuery || !RuleFailures.IsOfMachine(exception))
         {
@@ -39,6 +40,8 @@ internal sealed class HandlerRunner(
             return [(byte)AnswerKind.NotUnderstood];
         if (cause != ChangeCause.Timer && state.Version >= handler.TimerOnlySince)
             return Envelope.Answer(AnswerKind.Denied, "only a timer may run this command");
+        if (request.Value.NamesStranger)
+            return Envelope.Answer(AnswerKind.Denied, $"the name of each user must begin with {UserNames.Of(state.Caller!.OwnerName, "")}");
 
         // Not in TryParse, because a stored timer and the retry of a command that ran in an earlier format must be read as they were.
         if (cause != ChangeCause.Timer && state.Format.WhyIncomplete(Envelope.JsonOf(call), handler) is { } gap)
@@ -111,7 +114,11 @@ internal sealed class HandlerRunner(
 }
 
 /// <summary>A command or query that the active rules understand.</summary>
-internal readonly record struct ParsedRequest(Handler Handler, object Record);
+internal readonly record struct ParsedRequest(Handler Handler, object Record)
+{
+    /// <summary>Whether it names a user who is not the caller's, at any depth.</summary>
+    public bool NamesStranger { get; init; }
+}
 
 /// <summary>The rules reject a request.</summary>
 [SuppressMessage("Design", "CA1064:Exceptions should be public", Justification = "It never leaves the state machine.")]

@@ -76,6 +76,9 @@ internal sealed class MachineState
 
     public EpochOwners Owners { get; private set; } = EpochOwners.None;
 
+    /// <inheritdoc cref="QueryContext.UsersHaveMembers"/>
+    public bool UsersHaveMembers { get; set; }
+
     /// <summary>Whether the request is in a block.</summary>
     public bool IsOrdered { get; private set; }
 
@@ -104,6 +107,7 @@ internal sealed class MachineState
     {
         BeginRead(caller: null, context.EpochOwners);
         _context = context;
+        UsersHaveMembers = context.UsersHaveMembers;
         _ids = 0;
         IsOrdered = true;
         var time = Math.Max(_clock.Time, context.Time?.ToUnixTimeMilliseconds() ?? 0);
@@ -119,6 +123,9 @@ internal sealed class MachineState
         Store.ChargeCaller(_context);
         LastRun = default;
     }
+
+    /// <summary>Whether the caller must not name this user. A timer has no caller, so the rules may give it any name.</summary>
+    public bool IsStranger(string? user) => UsersHaveMembers && Caller is { } caller && user is not null && !UserNames.IsOf(caller, user);
 
     public void EndCommand()
     {

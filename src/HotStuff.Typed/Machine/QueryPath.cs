@@ -12,6 +12,7 @@ internal sealed class QueryPath(IServiceRules rules, MachineState state, Handler
     {
         var request = Envelope.Read(query);
         state.BeginRead(TypedFormats.CallerOf(context, request.Kind), context.EpochOwners);
+        state.UsersHaveMembers = context.UsersHaveMembers;
         // A chain that begins at a later version never answers by earlier rules. The client orders the query, which begins the version.
         var isTooEarly = request.Kind == RequestKind.Query && state.Version < context.FirstVersion;
         if (OwnersQuery.Is(query))
@@ -32,6 +33,7 @@ internal sealed class QueryPath(IServiceRules rules, MachineState state, Handler
     public bool TryRead(in CommandContext next, ReadOnlySpan<byte> query, IBufferWriter<byte> result)
     {
         state.BeginRead(next.Grant, next.Grant?.EpochOwners, next.Time);
+        state.UsersHaveMembers = next.UsersHaveMembers;
         if (OwnersQuery.Is(query))
         {
             result.Write(OwnersQuery.Answer(state.Owners));

@@ -15,25 +15,25 @@ internal static class Calls
     /// <exception cref="HotStuffClientException">No typed state machine accepts its size.</exception>
     public static byte[] Of(object request, IHotStuffClient client)
     {
-        byte[] call;
-        try
-        {
-            var replacements = Utf8TextEncoder.Replacements;
-            call = Envelope.Call(request, TypedJson.Latest, JsonText.Utf8);
-            if (Utf8TextEncoder.Replacements != replacements)
-                throw NotSent(request, $"the text at {PathOfReplacement(Envelope.JsonOf(call))} {InvalidText}");
-            call = EscapedIfNeeded(request, client) ?? call;
-        }
-        catch (Exception problem) when (problem is JsonException or InvalidOperationException or ArgumentException)
-        {
-            // A web API may pass on records with missing values.
-            throw NotSent(request, Misunderstandings.Describe(problem), problem);
-        }
-
+        var call = InUtf8(request);
+        call = EscapedIfNeeded(request, client) ?? call;
         return call.Length <= HandlerRunner.MaxCallBytes ? call : throw new HotStuffClientException(
             ClientFailure.CommandTooLarge,
             $"{request.GetType().Name} has {call.Length} bytes; a typed request may have {HandlerRunner.MaxCallBytes} on any chain");
     }
+
+    /// <exception cref="RefusedException">The record cannot be written, or its text would be altered.</exception>
+    public static byte[] InUtf8(object request)
+    {
+        var replacements = Utf8TextEncoder.Replacements;
+        var call = Write(request, JsonText.Utf8);
+        return Utf8TextEncoder.Replacements == replacements
+            ? call
+            : throw NotSent(request, $"the text at {PathOfReplacement(Envelope.JsonOf(call))} {InvalidText}");
+    }
+
+    public static RefusedException NotSent(object request, string problem, Exception? cause = null) =>
+        Responses.Refusal(RefusalKind.NotUnderstood, $"{request.GetType().Name} was not sent: {problem}", cause);
 
     /// <summary>The digest of a caller's request identifier. Replacing invalid text would give two identifiers the same one.</summary>
     public static byte[] IdOf(string identifier, object command)
@@ -54,13 +54,23 @@ internal static class Calls
         var format = ClientCapabilities.Of(client).Limits()?.TypedFormat;
         if (format >= 2)
             return null;
-        var call = Envelope.Call(request, TypedJson.Latest, JsonText.Escaped);
+        var call = Write(request, JsonText.Escaped);
         // A wrapper may hide the format. If the escaped form does not fit, no other client can send it either.
         return format is null && Envelope.CommandBytes + call.Length > ClientCapabilities.MaxCommandBytesOf(client) ? null : call;
     }
 
-    private static RefusedException NotSent(object request, string problem, Exception? cause = null) =>
-        Responses.Refusal(RefusalKind.NotUnderstood, $"{request.GetType().Name} was not sent: {problem}", cause);
+    private static byte[] Write(object request, JsonText text)
+    {
+        try
+        {
+            return Envelope.Call(request, TypedJson.Latest, text);
+        }
+        catch (Exception problem) when (problem is JsonException or InvalidOperationException or ArgumentException)
+        {
+            // A web API may pass on records with missing values.
+            throw NotSent(request, Misunderstandings.Describe(problem), problem);
+        }
+    }
 
     /// <summary>The path of the first name or string with U+FFFD, in the notation of System.Text.Json.</summary>
     private static string PathOfReplacement(ReadOnlySpan<byte> json)

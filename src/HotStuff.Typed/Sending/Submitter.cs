@@ -82,6 +82,32 @@ internal sealed class Submitter(IHotStuffClient client)
         }
     }
 
+    /// <summary>Finds out how the client's member names its users.</summary>
+    /// <param name="patience">How long the client tries to connect.</param>
+    /// <param name="isNamed">Whether the request has an identifier, so that an earlier call may have run it.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    public async Task<MemberUsers?> UsersAsync(TimeSpan patience, bool isNamed, CancellationToken cancellation)
+    {
+        var find = ClientCapabilities.Of(client).Users;
+        try
+        {
+            try
+            {
+                return await find(cancellation);
+            }
+            catch (HotStuffClientException failure) when (IsTransient(failure) || failure.Reason == ClientFailure.Denied)
+            {
+                // A command waits for the replicas, and reveals the epoch that has added the member's key.
+                await SubmitAsync(Envelope.Tick, "finding the client's member", patience, withReceipt: false, cancellation);
+                return await find(cancellation);
+            }
+        }
+        catch (HotStuffClientException failure)
+        {
+            throw new HotStuffClientException(failure.Reason, failure.Message, failure) { MayHaveRun = isNamed };
+        }
+    }
+
     /// <summary>The stored response of an equal command, or null. The command cannot run, because its deadline has passed.</summary>
     public async Task<(ReadOnlyMemory<byte> Answer, Receipt? Receipt)?> FindAsync(
         byte[] id, byte[] call, bool withReceipt, CancellationToken cancellation)

@@ -1,18 +1,13 @@
 using System.Reflection;
-using System.Security.Claims;
 
 namespace HotStuff.Typed;
 
-/// <summary>Names the end users of a host. Each method throws for a user whom it cannot name.</summary>
-internal interface IEndUsers
-{
-    /// <summary>The caller of the running request; null for the member itself.</summary>
-    string? CurrentName();
+/// <summary>The user for whom a client sends a request.</summary>
+/// <param name="Name">Null for the member itself.</param>
+/// <param name="IsCaller">Whether the name comes from authentication, and not from code.</param>
+internal sealed record Sender(string? Name, bool IsCaller);
 
-    string NameOf(ClaimsPrincipal user);
-}
-
-/// <summary>Sends an <see cref="IUserRequest"/> with a user's name, or without it while the active rules lack the property.</summary>
+/// <summary>Puts the user's name into each <see cref="IUserRequest"/> of a request, or omits it where the active rules lack it.</summary>
 internal static class UserRequests
 {
     private static readonly Func<object, object> Copy = typeof(object)
@@ -20,43 +15,86 @@ internal static class UserRequests
 
     private static readonly PropertyInfo User = typeof(IUserRequest).GetProperty(nameof(IUserRequest.User))!;
 
-    /// <exception cref="RefusedException">The request names somebody else.</exception>
-    public static async Task<T> SendAsync<TRequest, T>(TRequest request, string? name, Func<TRequest, Task<T>> send)
-    {
-        if (((IUserRequest)request!).User is { } given && given != name)
-        {
-            throw Responses.Refusal(
-                RefusalKind.NotUnderstood,
-                $"{request.GetType().Name} was not sent: it names another user than its caller. Code acts for a user with ForUser");
-        }
+    public static bool MayHaveUser(object request) => request is IUserRequest || UserParts.TypesIn(request.GetType()).Length > 0;
 
-        var named = With(request, name);
-        try
+    /// <summary>Returns the request with the names that the rules see.</summary>
+    /// <param name="request">The request, which is not changed.</param>
+    /// <param name="sender">Null for a client without a host: the request names its users, and a part without one gets the whole's.</param>
+    /// <param name="users">Null if names stay as they are.</param>
+    /// <exception cref="RefusedException">The request names somebody else.</exception>
+    public static object Named(object request, Sender? sender, MemberUsers? users)
+    {
+        var name = sender is { IsCaller: true, Name: { } caller }
+            ? users?.NameOfCaller(caller) ?? caller
+            : Complete(sender is null ? (request as IUserRequest)?.User : sender.Name);
+        return With(request, part => part.User is null || Complete(part.User) == name || part.User == sender?.Name ? name
+            : sender is null ? Complete(part.User)
+            : throw Calls.NotSent(request, "it names another user than its caller. Code acts for a user with ForUser"));
+
+        string? Complete(string? given) => given is null ? null : users?.Complete(given) ?? given;
+    }
+
+    public static async Task<T> SendAsync<TRequest, T>(TRequest named, Func<TRequest, Task<T>> send)
+    {
+        while (true)
         {
-            return await send(named);
-        }
-        catch (RefusedException refusal) when (refusal.IsUnknownToRules && ForEarlierRules(named!) is { } nameless)
-        {
-            return await send((TRequest)nameless);
+            try
+            {
+                return await send(named);
+            }
+            catch (RefusedException refusal) when (refusal.IsUnknownToRules && ForEarlierRules(named!) is { } earlier)
+            {
+                named = (TRequest)earlier;
+            }
         }
     }
 
-    /// <summary>The request without its name; null unless a later version of the rules has added that property.</summary>
-    /// <remarks>If the record's own code rejects the name, leaving it out would let that user act as the member.</remarks>
-    public static object? ForEarlierRules(object request) =>
-        request is IUserRequest { User: not null } && Misunderstandings.IsReadable(request)
-        && RecordTypes.MembersOf(request.GetType(), TypedJson.Latest)
-            .Any(member => member.AttributeProvider is MemberInfo { Name: nameof(IUserRequest.User) } && TypedJson.SinceOf(member) > 1)
-            ? With(request, name: null)
-            : null;
-
-    private static TRequest With<TRequest>(TRequest request, string? name)
+    /// <summary>The request without the names whose property the latest version has added; null if version 1 has them all.</summary>
+    /// <remarks>If a record's own code rejects the name, leaving it out would let that user act as the member.</remarks>
+    public static object? ForEarlierRules(object request)
     {
-        if (name == ((IUserRequest)request!).User)
-            return request;
-        // Several users' requests may share the record.
-        var copy = Copy(request);
-        User.SetValue(copy, name);
-        return (TRequest)copy;
+        if (!MayHaveUser(request) || !Misunderstandings.IsReadable(request))
+            return null;
+        var latest = 1;
+        With(request, part =>
+        {
+            latest = part.User is null ? latest : Math.Max(latest, SinceOf(part));
+            return part.User;
+        });
+        return latest > 1 ? With(request, part => SinceOf(part) == latest ? null : part.User) : null;
+    }
+
+    private static int SinceOf(IUserRequest part) => RecordTypes.MembersOf(part.GetType(), TypedJson.Latest)
+        .Where(member => member.AttributeProvider is MemberInfo { Name: nameof(IUserRequest.User) })
+        .Select(TypedJson.SinceOf)
+        .FirstOrDefault(1);
+
+    /// <summary>Names a copy, because several users' requests may share the records.</summary>
+    private static object With(object request, Func<IUserRequest, string?> nameOf)
+    {
+        var type = request.GetType();
+        if (UserParts.TypesIn(type).Length == 0)
+        {
+            var copy = (IUserRequest)Copy(request);
+            Name(copy);
+            return copy;
+        }
+
+        var json = Envelope.JsonOf(Calls.InUtf8(request));
+        try
+        {
+            return UserParts.Read(json, TypedJson.In(TypedJson.Latest).GetTypeInfo(type), Name)!;
+        }
+        catch (Exception problem) when (problem is not (RefusedException or OutOfMemoryException))
+        {
+            // A record's constructor may throw anything.
+            throw Calls.NotSent(request, Misunderstandings.Describe(problem), problem);
+        }
+
+        void Name(IUserRequest part)
+        {
+            if (nameOf(part) is var name && name != part.User)
+                User.SetValue(part, name, BindingFlags.DoNotWrapExceptions, binder: null, index: null, culture: null);
+        }
     }
 }

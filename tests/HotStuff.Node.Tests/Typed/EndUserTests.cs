@@ -36,8 +36,8 @@ public sealed class EndUserTests
 
         foreach (var way in Ways)
         {
-            Assert.Equal((way, $"1 {personName}"), (way, await host.SignAsync(TokenOf($"{{{provider},{person}}}"), way, "order-17")));
-            Assert.Equal((way, $"2 {machineName}"), (way, await host.SignAsync(TokenOf($"{{{provider},{machine}}}"), way, "order-17")));
+            Assert.Equal((way, $"1 developer/{personName}"), (way, await host.SignAsync(TokenOf($"{{{provider},{person}}}"), way, "order-17")));
+            Assert.Equal((way, $"2 developer/{machineName}"), (way, await host.SignAsync(TokenOf($"{{{provider},{machine}}}"), way, "order-17")));
         }
     }
 
@@ -50,7 +50,7 @@ public sealed class EndUserTests
         Assert.Equal(Refused, await host.SignAsync(Bob, way, json: """{"text":"hello","user":"ann"}"""));
         Assert.Equal(Refused, await host.SignAsync(Bob, way, json: """{"text":"hello","txet":"hello"}"""));
         Assert.Equal(Refused, await host.SignAsync(token: null, way));
-        Assert.Equal("1 bob", await host.SignAsync(Bob, way));
+        Assert.Equal("1 developer/bob", await host.SignAsync(Bob, way));
     }
 
     [Theory]
@@ -74,9 +74,9 @@ public sealed class EndUserTests
     {
         await using var host = await StartAsync(builder => builder.Services.AddEndUsers(user => user.FindFirst("employee")?.Value.Trim()));
 
-        Assert.Equal("1 7", await host.SignAsync(Ann, key: "order-17"));
-        Assert.Equal("1 7", await host.SignAsync(TokenOf("""{"iss":"staff","employee":"7"}"""), key: "order-17"));
-        Assert.Equal("2 8", await host.SignAsync(TokenOf("""{"iss":"staff","sub":"ann","employee":"8"}"""), key: "order-17"));
+        Assert.Equal("1 developer/7", await host.SignAsync(Ann, key: "order-17"));
+        Assert.Equal("1 developer/7", await host.SignAsync(TokenOf("""{"iss":"staff","employee":"7"}"""), key: "order-17"));
+        Assert.Equal("2 developer/8", await host.SignAsync(TokenOf("""{"iss":"staff","sub":"ann","employee":"8"}"""), key: "order-17"));
         Assert.Equal(Refused, await host.SignAsync(Bob));
         Assert.Equal(Refused, await host.SignAsync(OtherAnn));
         Assert.Equal(Refused, await host.SignAsync(TokenOf("""{"iss":"customers","sub":"eve","employee":" 7"}""")));
@@ -89,9 +89,9 @@ public sealed class EndUserTests
         await using var both = await StartAsync(builder => builder.Services.AddEndUsers(
             user => user.FindFirst(ClaimTypes.NameIdentifier) is { } id ? $"{id.Issuer} {id.Value}" : null));
 
-        Assert.Equal(("1 ann", Refused), (await plain.SignAsync(Ann), await plain.SignAsync(OtherAnn)));
+        Assert.Equal(("1 developer/ann", Refused), (await plain.SignAsync(Ann), await plain.SignAsync(OtherAnn)));
         Assert.Contains("'customers'", Assert.Single(plain.Refusals), StringComparison.Ordinal);
-        Assert.Equal(("1 staff ann", "2 customers ann"), (await both.SignAsync(Ann, key: "a"), await both.SignAsync(OtherAnn, key: "a")));
+        Assert.Equal(("1 developer/staff ann", "2 developer/customers ann"), (await both.SignAsync(Ann, key: "a"), await both.SignAsync(OtherAnn, key: "a")));
     }
 
     [Fact]
@@ -123,9 +123,9 @@ public sealed class EndUserTests
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => host.Client.SendAsync(new Sign("hello", "ann")));
         await Assert.ThrowsAsync<InvalidOperationException>(() => host.Client.QueryAsync(new Whoami()));
-        Assert.Equal("1 import", await host.Client.ForUser("import").SendAsync(shared));
+        Assert.Equal("1 developer/import", await host.Client.ForUser("import").SendAsync(shared));
         Assert.Equal("2 ", await host.Client.ForUser(null).SendAsync(shared));
-        Assert.Equal("by ann", await host.Client.ForUser(new ClaimsPrincipal(new ClaimsIdentity([new("sub", "ann")], "test"))).ReadAsync(new Whoami()));
+        Assert.Equal("by developer/ann", await host.Client.ForUser(new ClaimsPrincipal(new ClaimsIdentity([new("sub", "ann")], "test"))).ReadAsync(new Whoami()));
         Assert.Throws<BadHttpRequestException>(() => host.Client.ForUser(new ClaimsPrincipal()));
 
         await host.SignAsync(Ann, "later");
@@ -145,11 +145,11 @@ public sealed class EndUserTests
     {
         await using var host = await StartAsync(map: app => app.MapPost("/who", ([AsParameters] Whoami who, TypedClient book) => book.ReadAsync(who)));
 
-        Assert.Equal((Refused, "by bob"), (await host.SignAsync(Bob, "who?user=ann"), await host.SignAsync(Bob, "who")));
+        Assert.Equal((Refused, "by developer/bob"), (await host.SignAsync(Bob, "who?user=ann"), await host.SignAsync(Bob, "who")));
     }
 
     [Fact]
-    public async Task An_anonymous_caller_is_the_member_only_in_a_host_without_authentication()
+    public async Task An_anonymous_caller_is_the_member_only_in_a_development_host_without_authentication()
     {
         await using var mixed = await StartAsync(map: app =>
         {
@@ -157,10 +157,10 @@ public sealed class EndUserTests
             app.MapPost("/guest", (Sign sign, RequestId id, TypedClient book) => book.ForUser("guest").SendAsync(sign, id)).AllowAnonymous();
             app.MapPost("/forgotten", (Sign sign, RequestId id, TypedClient book) => book.ForUser("guest").SendAsync(sign, id));
         });
-        await using var open = await StartAsync(hasTokens: false);
+        await using var open = await StartAsync(hasTokens: false, environment: "Development");
 
-        Assert.Equal("1 guest", await mixed.Client.ForUser("guest").SendAsync(new Sign("hello"), "a"));
-        Assert.Equal("2 guest", await mixed.SignAsync(token: null, "guest", "a"));
+        Assert.Equal("1 developer/guest", await mixed.Client.ForUser("guest").SendAsync(new Sign("hello"), "a"));
+        Assert.Equal("2 developer/guest", await mixed.SignAsync(token: null, "guest", "a"));
         Assert.Equal((Refused, Refused), (await mixed.SignAsync(token: null, "open"), await mixed.SignAsync(token: null, "forgotten", "a")));
         Assert.Equal("1 ", await open.SignAsync(token: null, "LongPolling", "a"));
         Assert.Equal(Refused, await open.SignAsync(token: null, "LongPolling", "staff\nann\na"));
@@ -172,7 +172,7 @@ public sealed class EndUserTests
         await using var host = await StartAsync();
         await host.Client.ForUser("ann").SendAsync(new Sign("hello"), "staff\nann\norder-17");
 
-        Assert.Equal("1 ann", await host.SignAsync(Ann, key: "order-17"));
+        Assert.Equal("1 developer/ann", await host.SignAsync(Ann, key: "order-17"));
     }
 
     [Fact]
@@ -200,7 +200,7 @@ public sealed class EndUserTests
         await hub.InvokeAsync(nameof(GuestHub.Begin));
         await Assert.ThrowsAsync<HubException>(() => hub.InvokeAsync(nameof(GuestHub.FinishAsync)));
         await Assert.ThrowsAsync<HubException>(() => hub.InvokeAsync(nameof(GuestHub.SignAllAsync), (string[])["staff\nbob\na"]));
-        Assert.Equal("1 ann", await hub.InvokeAsync<string>(nameof(GuestHub.SignAsync), new Sign("hello"), "a"));
+        Assert.Equal("1 developer/ann", await hub.InvokeAsync<string>(nameof(GuestHub.SignAsync), new Sign("hello"), "a"));
 
         time.Advance(TimeSpan.FromHours(2));
         await Assert.ThrowsAnyAsync<Exception>(() => hub.InvokeAsync(nameof(GuestHub.SignAsync), new Sign("hello"), "b"));

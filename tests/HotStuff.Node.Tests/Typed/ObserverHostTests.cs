@@ -159,16 +159,24 @@ public sealed class ObserverHostTests
         Assert.Equal("False alpha service alpha", (await chain.Observer.QueryOwnReplicaAsync(new WhoAmI())).Answer);
     }
 
-    [Fact]
-    public async Task A_removed_observer_says_that_it_no_longer_follows()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_removed_observer_stops_answering(bool missesItsRemoval)
     {
         await using var chain = await ObservedChain.StartAsync();
 
+        if (missesItsRemoval)
+            await chain.StopObserverAsync();
         await chain.RemoveAsync();
+        if (missesItsRemoval)
+            await chain.StartObserverAsync();
 
-        await Eventually.Holds(async () => !(await chain.Observer.QueryOwnReplicaAsync(Pallet)).IsFollowing);
-        Assert.Equal(["factory"], await chain.Observer.ReadAsync(Pallet));
-        Assert.NotEqual(HealthStatus.Healthy, (await chain.HealthAsync()).Status);
+        await Eventually.Holds(() => ((IEpochNode)chain.Node).IsRemoved);
+        var failure = await Assert.ThrowsAsync<HotStuffClientException>(() => chain.Observer.ReadAsync(Pallet));
+        Assert.Equal(ClientFailure.ReplicaUnavailable, failure.Reason);
+        Assert.Contains("was removed", failure.Message, StringComparison.Ordinal);
+        Assert.Equal(HealthStatus.Unhealthy, (await chain.HealthAsync()).Status);
     }
 
     [Fact]
@@ -181,6 +189,9 @@ public sealed class ObserverHostTests
 
         Assert.Equal(3, await chain.Observer.ForUser("bob").ReadAsync(new GetPrice("crate")));
         Assert.StartsWith("True", (await chain.Observer.QueryOwnReplicaAsync(new WhoAmI())).Answer, StringComparison.Ordinal);
+        // The rules deny this, so the replica has accepted the name as that of the observer's user.
+        var denial = await Assert.ThrowsAsync<HotStuffClientException>(() => chain.Observer.ForUser("bob").QueryOwnReplicaAsync(new GetPrice("crate")));
+        Assert.Contains("this is not yours", denial.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -65,13 +65,13 @@ public sealed class WebAccessTests : IDisposable
         var position = (await LineAsync(stream, "id: "))!["id: ".Length..];
 
         time.Advance(TimeSpan.FromMinutes(62));
-        Assert.DoesNotContain("2 bob", await stream.ReadToEndAsync().WaitAsync(TimeSpan.FromSeconds(30)), StringComparison.Ordinal);
+        Assert.DoesNotContain("2 developer/bob", await stream.ReadToEndAsync().WaitAsync(TimeSpan.FromSeconds(30)), StringComparison.Ordinal);
         await host.Client.ForUser("bob").SendAsync(new Sign("late"));
 
         Assert.Equal([HttpStatusCode.Unauthorized], await StatusesAsync(host, Eve, route));
         using var second = host.HttpOf(TokenOf($$"""{"iss":"staff","sub":"eve","exp":{{time.GetUtcNow().AddHours(1).ToUnixTimeSeconds()}}}"""));
         using var resumed = new StreamReader(await second.GetStreamAsync(new Uri($"{route}?after={position}", UriKind.Relative)));
-        Assert.NotNull(await LineAsync(resumed, "2 bob"));
+        Assert.NotNull(await LineAsync(resumed, "2 developer/bob"));
     }
 
     [Fact]

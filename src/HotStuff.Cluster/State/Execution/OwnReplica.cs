@@ -23,7 +23,7 @@ internal sealed class OwnReplica(
     private volatile Report? _report;
     private int _queued;
 
-    public bool IsObserver => Role.Observer is not null;
+    public ClientGrant? Observer => Role.Observer;
 
     public Height Height => executed.Value;
 
@@ -38,13 +38,22 @@ internal sealed class OwnReplica(
         Client.Sessions.QuerySender.RequireRoom(query, Epochs.Latest.Limits);
         while (true)
         {
+            await WhenReadableAsync(atLeast, grant, cancellation);
+            if (await RunAsync(query, atLeast, grant, cancellation) is { } answer)
+                return answer;
+        }
+    }
+
+    public async Task WhenReadableAsync(Height atLeast, ClientGrant? grant, CancellationToken cancellation)
+    {
+        while (true)
+        {
             var (written, role) = (executed.NextWrite(), Role);
             if (FailureFor(role, grant) is { } failure)
                 throw failure;
-            if (WhyWait(role) is not null || Height < atLeast)
-                await written.WaitAsync(cancellation);
-            else if (await RunAsync(query, atLeast, grant, cancellation) is { } answer)
-                return answer;
+            if (WhyWait(role) is null && Height >= atLeast)
+                return;
+            await written.WaitAsync(cancellation);
         }
     }
 
@@ -53,6 +62,8 @@ internal sealed class OwnReplica(
     {
         if (checksums.DivergedAt is { } diverged)
             return Failures.Unavailable($"this host's replica diverged from the validators at block {diverged.Number}");
+        if (epochs.Now.IsRemoved)
+            return Failures.Unavailable("this host's replica was removed from the chain, so its state is out of date");
         if (grant is not null || role is { JoinedAt: null } or { Observer: not null } || Epochs.Latest.Limits.Authorities is null)
             return null;
         // A denial would end the host's subscriptions, and with a failed BackgroundService the process of the new validator.

@@ -64,8 +64,8 @@ internal sealed class ObservedChain(TestCluster cluster) : IAsyncDisposable
         var app = _host = builder.Build();
         app.Services.GetRequiredService<ReplicaService>().OwnsProcess = false;
         app.UseRefusals<Problem>(_ => 409);
-        app.MapPost("/ship", (Ship ship, RequestId id, TypedClient client) => client.SendAsync(ship, id));
-        app.MapGet("/trace/{item}", (string item, TypedClient client) => client.ReadAsync(new TraceItem(item)));
+        app.MapPost("/ship", (Ship ship, RequestId id, TypedClient client) => client.SendAsync(ship, id)).AllowAnonymous();
+        app.MapGet("/trace/{item}", (string item, TypedClient client) => client.ReadAsync(new TraceItem(item))).AllowAnonymous();
         app.MapChanges("/changes").AllowAnonymous();
         await app.StartAsync();
     }

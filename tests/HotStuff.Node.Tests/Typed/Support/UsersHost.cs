@@ -114,10 +114,10 @@ internal sealed class UsersHost(WebApplication app, LogLines log) : IAsyncDispos
         return (int)response.StatusCode is >= 400 and < 500 ? Refused : await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync();
     }
 
-    public async Task<HubConnection> ConnectAsync(string? token, HttpTransportType transport = HttpTransportType.WebSockets)
+    public async Task<HubConnection> ConnectAsync(string? token, HttpTransportType transport = HttpTransportType.WebSockets, string path = "hub")
     {
         var hub = new HubConnectionBuilder()
-            .WithUrl($"{app.Urls.Single()}/hub", transport, http => http.AccessTokenProvider = () => Task.FromResult(token)).Build();
+            .WithUrl($"{app.Urls.Single()}/{path}", transport, http => http.AccessTokenProvider = () => Task.FromResult(token)).Build();
         await hub.StartAsync();
         return hub;
     }
