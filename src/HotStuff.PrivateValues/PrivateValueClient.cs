@@ -23,6 +23,9 @@ public sealed class PrivateValueClient
         return (holder, opener, new Sharer(holder, opener));
     });
 
+    /// <summary>The callers of the client's host, if it has one.</summary>
+    internal IEndUsers? Users { get; init; }
+
     /// <summary>As the readers of a value, it stands for all current members.</summary>
     public static IReadOnlyList<string> AllMembers { get; } = [ValueRules.AllMembers];
 
@@ -164,6 +167,7 @@ public sealed class PrivateValueClient
 
     private async ValueTask<(Holder Holder, Opener Opener, Sharer Sharer)> ActiveAsync(CancellationToken cancellation)
     {
+        Users?.Admit();
         var started = await _started.Value.WaitAsync(cancellation);
         await started.Holder.RequireActiveAsync(cancellation);
         return started;

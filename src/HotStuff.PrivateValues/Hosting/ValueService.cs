@@ -22,10 +22,13 @@ internal sealed partial class ValueService : IHostedLifecycleService, IHealthChe
     private volatile ValueHost? _host;
     private Task _running = Task.CompletedTask;
 
-    public ValueService(HostedValues hosted, ILoggerFactory loggers, StartFailure? failure = null)
+    public ValueService(HostedValues hosted, ILoggerFactory loggers, StartFailure? failure = null, EndUsers? users = null)
     {
         (_hosted, _failure, _log) = (hosted, failure, loggers.CreateLogger("HotStuff.PrivateValues"));
-        Client = new PrivateValueClient(() => _started.Task, OpenPatience);
+        Client = new PrivateValueClient(() => _started.Task, OpenPatience)
+        {
+            Users = users is null ? null : new ScopedUsers(users, own: null),
+        };
     }
 
     public PrivateValueClient Client { get; }

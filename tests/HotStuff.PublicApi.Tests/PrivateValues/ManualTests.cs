@@ -70,9 +70,17 @@ public sealed class ManualTests
         Assert.Equal("%PDF", await (await alpha.GetTestClient().PostAsync("/echo", new StringContent("%PDF"))).Content.ReadAsStringAsync());
     }
 
-    private static async Task<WebApplication> StartAsync(InMemoryClient member)
+    [Fact]
+    public async Task In_production_an_anonymous_caller_shares_nothing()
     {
-        var builder = WebApplication.CreateSlimBuilder();
+        await using var alpha = await StartAsync(new InMemoryClient(new Offers()).As("alpha"), "Production");
+
+        Assert.Equal(HttpStatusCode.Forbidden, (await alpha.GetTestClient().PostAsync("/echo", new StringContent("%PDF"))).StatusCode);
+    }
+
+    private static async Task<WebApplication> StartAsync(InMemoryClient member, string environment = "Development")
+    {
+        var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { EnvironmentName = environment });
         builder.Services.AddTypedReplica<Offers>().AddPrivateValues();
         builder.WebHost.UseTestServer().UseTestChain(member);
         var app = builder.Build();
