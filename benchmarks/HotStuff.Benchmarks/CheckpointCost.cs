@@ -83,7 +83,7 @@ internal sealed class CheckpointCost : IDisposable
             lots[i] = JsonSerializer.Deserialize<Lot>(json, JsonSerializerOptions.Web)!.Id;
         }
 
-        return i => Encode(new PlaceBid(lots[i % lots.Length], "alice", i + 1));
+        return i => Encode(new PlaceBid(lots[i % lots.Length], i + 1));
     }
 
     private byte[] Encode(ICommand<Lot> command) => Envelope.Command(

@@ -65,7 +65,7 @@ internal sealed class AuctionService(ComparisonOptions options, CancellationToke
         await base.DisposeAsync();
     }
 
-    private PlaceBid BidOn(int row) => new(_lots[row].Id, "alice", NextBid());
+    private PlaceBid BidOn(int row) => new(_lots[row].Id, NextBid());
 
     private Uri At(int caller, string path = "") => Url(options.Ports + 500 + (caller % Replicas), path);
 }

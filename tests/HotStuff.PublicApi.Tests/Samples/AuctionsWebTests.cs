@@ -50,7 +50,7 @@ public sealed class AuctionsWebTests : IDisposable
         Assert.Equal("400 NotUnderstood", Code(await PostAsync("/lots", new { seconds = 1 })));
         Assert.Equal("400 NotUnderstood", Code(await PostAsync("/lots", new { item = "free", seconds = 1 })));
         Assert.Equal("400 NotUnderstood", Code(await PostAsync("/lots", new { vase.item, vase.leastCents, vase.seconds, later = 1 })));
-        Assert.Equal("404 NoSuchLot", Code(await PostAsync("/bids", new { lot = Guid.Empty, bidder = "ann", cents = 1 })));
+        Assert.Equal("404 NoSuchLot", Code(await PostAsync("/bids", new { lot = Guid.Empty, cents = 1 })));
         Assert.Equal("413 CommandTooLarge", Code(await PostAsync("/lots", vase with { item = new string('a', 300_000) })));
         _client.DefaultRequestHeaders.ExpectContinue = true;
         Assert.Equal(413, (int)(await PostAsync("/lots", new string('a', 2_000_000))).Body["status"]!);

@@ -13,9 +13,9 @@ public sealed class LiarTests : Akka.TestKit.Xunit2.TestKit
 
         cluster.MarkByzantine(liar, ByzantineBehaviour.Equivocate);
         var lot = cluster.Send(new OpenLot("vase", LeastCents: 100, Seconds: 60)).WaitForResponse();
-        cluster.Send(new PlaceBid(lot.Id, "ann", 200)).WaitForResponse();
+        cluster.Send(new PlaceBid(lot.Id, 200)).WaitForResponse();
 
         ExpectMsg<EvidenceFound>(evidence => evidence.Culprit == liar);
-        Assert.Equal(lot with { Cents = 200, Bidder = "ann" }, cluster.Read(new GetLot(lot.Id)).WaitForResponse());
+        Assert.Equal(lot with { Cents = 200 }, cluster.Read(new GetLot(lot.Id)).WaitForResponse());
     }
 }

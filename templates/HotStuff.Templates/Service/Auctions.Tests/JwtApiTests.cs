@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Security.Cryptography;
 using HotStuff.TestKit;
-using HotStuff.Typed;
 using Microsoft.AspNetCore.Authentication.JwtBearer;
 using Microsoft.AspNetCore.Http.Json;
 using Microsoft.AspNetCore.Mvc.Testing;
@@ -35,8 +34,7 @@ public sealed class JwtApiTests : IDisposable
 
         Assert.NotEqual(lot, await OpenAsync("bob", "order-17"));
         Assert.Equal(lot, await OpenAsync("ann", "order-17"));
-        var changes = _host.Services.GetRequiredService<TypedClient>().ChangesAsync().Where(change => change.Is<OpenLot>(out _)).Take(2);
-        Assert.Equal(["ann", "bob"], await changes.Select(change => change.Is<OpenLot>(out var open) ? open.User : null).ToListAsync());
+        Assert.Equal("developer/ann", lot!.Seller);
     }
 
     [Fact]

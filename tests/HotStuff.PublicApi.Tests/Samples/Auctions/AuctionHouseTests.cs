@@ -16,13 +16,13 @@ public sealed class AuctionHouseTests
         await using var chain = new InMemoryClient(new RunTwice(() => new AuctionHouse()), clock: clock);
         var (alpha, beta) = (new TypedClient(chain.As("alpha")), new TypedClient(chain.As("beta")));
         var lot = await alpha.SendAsync(new OpenLot("vase", LeastCents: 100, Seconds: 60));
-        await beta.SendAsync(new PlaceBid(lot.Id, "ann", 200));
+        await beta.ForUser("ann").SendAsync(new PlaceBid(lot.Id, 200));
 
         clock.Advance(TimeSpan.FromSeconds(60));
-        var late = await Assert.ThrowsAsync<RefusedException>(() => beta.SendAsync(new PlaceBid(lot.Id, "bob", 300)));
+        var late = await Assert.ThrowsAsync<RefusedException>(() => beta.SendAsync(new PlaceBid(lot.Id, 300)));
 
         Assert.True(late.Is(Problem.Closed));
-        Assert.Equal(lot with { Cents = 200, Bidder = "ann", Buyer = "beta", IsClosed = true }, await alpha.ReadAsync(new GetLot(lot.Id)));
+        Assert.Equal(lot with { Cents = 200, Bidder = "beta/ann", Buyer = "beta", IsClosed = true }, await alpha.ReadAsync(new GetLot(lot.Id)));
     }
 
     [Fact]
@@ -32,10 +32,10 @@ public sealed class AuctionHouseTests
         var house = new TypedClient(cluster.As("alpha"));
         var lot = await house.SendAsync(new OpenLot("vase", LeastCents: 100, Seconds: 3600));
         await cluster.KillAsync(3, loseDisk: true);
-        await house.SendAsync(new PlaceBid(lot.Id, "ann", 200));
+        await house.SendAsync(new PlaceBid(lot.Id, 200));
         await cluster.StartAsync(3);
         await cluster.WhenSameStateAsync();
-        Assert.Equal("ann", (await house.QueryAsync(new GetLot(lot.Id))).Bidder);
+        Assert.Equal(200, (await house.QueryAsync(new GetLot(lot.Id))).Cents);
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class AuctionHouseTests
         {
             var lot = _highestAccepted.Count == 0 || random.Next(4) == 0
                 ? await client.As("alpha").SendAsync(new OpenLot("vase", LeastCents: 100, Seconds: random.Next(1, 5)))
-                : await client.As("beta").SendAsync(new PlaceBid(_highestAccepted.Keys.Last(), "ann", random.Next(1000)));
+                : await client.As("beta").SendAsync(new PlaceBid(_highestAccepted.Keys.Last(), random.Next(1000)));
             _highestAccepted[lot.Id] = Math.Max(lot.Cents, _highestAccepted.GetValueOrDefault(lot.Id));
         }
 

@@ -13,7 +13,7 @@ public sealed class ViewChangeTests : Akka.TestKit.Xunit2.TestKit
         cluster.Subscribe<ViewEntered>(TestActor);
 
         cluster.Partition(leader);
-        lot = cluster.As("beta").Send(new PlaceBid(lot.Id, "ann", 200)).WaitForResponse();
+        lot = cluster.As("beta").Send(new PlaceBid(lot.Id, 200)).WaitForResponse();
         FishForMessage<ViewEntered>(entered => entered.AfterTimeout && entered.Leader != leader);
 
         cluster.Heal();

@@ -19,7 +19,7 @@ public sealed class WebApiTests
         var opened = await http.PostAsJsonAsync("/lots", new OpenLot("vase", LeastCents: 100, Seconds: 3600), json);
         var lot = await opened.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<Lot>(json);
 
-        var response = await http.PostAsJsonAsync("/bids", new PlaceBid(lot!.Id, "ann", Cents: 50), json);
+        var response = await http.PostAsJsonAsync("/bids", new PlaceBid(lot!.Id, Cents: 50), json);
 
         Assert.Equal(HttpStatusCode.Conflict, response.StatusCode);
     }
