@@ -1,6 +1,8 @@
 using System.Diagnostics.Metrics;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 using OpenTelemetry;
 using OpenTelemetry.Metrics;
 
@@ -16,6 +18,8 @@ internal sealed class MetricsExport(NodeMetrics? metrics) : IDisposable
     private const int MaxMembers = 512;
 
     private readonly MeterProvider _provider = Sdk.CreateMeterProviderBuilder()
+        // By default the SDK reads the environment, where OTEL_SDK_DISABLED would silence all alerts.
+        .ConfigureServices(services => services.AddSingleton<IConfiguration>(new ConfigurationBuilder().Build()))
         .AddMeter(NodeInstruments.MeterName, "System.Runtime")
         .AddView(instrument => metrics?.IsOfAnotherNode(instrument) == true ? MetricStreamConfiguration.Drop
             : instrument is Histogram<double> or Histogram<int> ? null
