@@ -55,7 +55,9 @@ for target in targets:
 holds(f"there are {REPLICAS} targets", len(targets) == REPLICAS, f"{len(targets)}")
 
 text = (ROOT / "docs" / "reference" / "metrics.md").read_text()
-documented = re.findall(r"^\| `([a-z0-9_]+)` \| (gauge|counter|histogram) \|", text, re.MULTILINE)
+lists = re.findall(r"^\* (Gauge|Counter|Histogram)s: (.*)", text, re.MULTILINE)
+documented = [(name, kind.lower()) for kind, listed in lists for name in re.findall(r"`([a-z0-9_]+)`", listed)]
+holds("the manual lists metrics", documented)
 types = ask("metadata")
 names = set()
 for name, kind in documented:
