@@ -17,6 +17,11 @@ internal enum RequestOutcome
     Repeated,
 }
 
+/// <summary>A timer whose last run has failed.</summary>
+/// <param name="Name">The name of its command.</param>
+/// <param name="Failures">How often it has run; null if the chain's typed format has no retries.</param>
+internal sealed record FailedTimer(string Name, int? Failures);
+
 /// <summary>Labels a state machine's requests for metrics and traces. The names are fixed, so a client cannot create one.</summary>
 internal interface IRequestLabels
 {
@@ -29,6 +34,9 @@ internal interface IRequestLabels
 
     /// <summary>Called with the index of the name and the outcome after each timer, which is no client's request.</summary>
     Action<int, RequestOutcome>? TimerRan { get; set; }
+
+    /// <summary>The oldest timer that is failing; null if there is none. Any thread may read it.</summary>
+    FailedTimer? FailedTimer { get; }
 
     /// <summary>The index in <see cref="Names"/>, for any bytes.</summary>
     int IndexOf(ReadOnlySpan<byte> request);

@@ -29,6 +29,7 @@ public abstract class TypedStateMachine
     private readonly TimerQueue _timers;
     private readonly QueryPath _queries;
     private readonly CommandPath _commands;
+    private bool? _restrictsReads;
 
     /// <summary>Finds the methods and tables.</summary>
     /// <exception cref="InvalidOperationException">A method, field or record cannot be replicated; the message names it.</exception>
@@ -190,6 +191,7 @@ public abstract class TypedStateMachine
     {
         _undo.Clear();
         Due.Forget();
+        _timers.Failed.Forget();
         _changes.Contract.RequireOwn();
     }
 
@@ -215,7 +217,8 @@ public abstract class TypedStateMachine
 
     string? IServiceRules.WhyDenied(ClientGrant grant, object request) => request is IPartRequest ofPart
         ? State.Format.WhyScopeIsDenied(grant) ?? WhyDenied(grant, ofPart.Purpose)
-        : WhyDenied(grant, request);
+        : grant.Scope.Length == 0 || ScopeAllows(grant, request) ? WhyDenied(grant, request)
+        : $"{grant.Name} has the scope \"{grant.Scope}\", for which the rules do not allow {request.GetType().Name} (ScopeAllows)";
 
     ChangeFilter? IServiceRules.ChangeFilterFor(ClientGrant grant) => ChangeFilterFor(grant);
 
@@ -266,12 +269,13 @@ public abstract class TypedStateMachine
     /// Sets a timer. Its command runs before the requests of the first block whose time has reached the due time and is later than
     /// <see cref="Now"/>. So a periodic timer that is behind catches up by only one period per block, unless it skips the missed periods.
     /// </summary>
+    /// <remarks>From typed format 6, a timer that fails runs again, with pauses that double from a second to a day.</remarks>
     protected void Schedule<TAnswer>(DateTimeOffset at, ICommand<TAnswer> command) => _timers.Add(at, command);
 
     /// <summary>Sets a timer like <see cref="Schedule"/>, and returns the id that <see cref="CancelTimer"/> needs.</summary>
     protected TimerId ScheduleCancelable<TAnswer>(DateTimeOffset at, ICommand<TAnswer> command) => _timers.AddCancelable(at, command);
 
-    /// <summary>Cancels a timer; false if it has already run or been canceled.</summary>
+    /// <summary>Cancels a timer; false if it has ended or been canceled.</summary>
     protected bool CancelTimer(TimerId timer) => _timers.Cancel(timer);
 
     /// <summary>
@@ -297,20 +301,30 @@ public abstract class TypedStateMachine
     /// <param name="version">The version that begins.</param>
     protected virtual IReadOnlyList<TableMigration> MigrationsTo(int version) => [];
 
-    /// <summary>
-    /// On chains with authorities, returns a reason to deny a request that the grant's rights would allow. By default, a grant with a
-    /// <see cref="ClientGrant.Scope"/> is denied all commands and queries. An override decides what a scope allows.
-    /// </summary>
+    /// <summary>On chains with authorities, returns a reason to deny a request that the grant's rights and scope would allow.</summary>
+    /// <remarks>Before typed format 6, an override also lets all scopes in that <see cref="ScopeAllows"/> does not deny.</remarks>
     /// <param name="grant">The client's grant.</param>
     /// <param name="request">A command, a query, <see cref="ReadChanges"/>, or <c>UsePrivateValues</c>. Tables may be read.</param>
     protected virtual string? WhyDenied(ClientGrant grant, object request) =>
-        request is ReadChanges ? null : State.Format.WhyScopeIsDenied(grant);
+        request is ReadChanges || State.Format.NeedsScopeRule ? null : State.Format.WhyScopeIsDenied(grant);
 
-    /// <summary>On chains with authorities, limits what the replicas show a client of the change feed; by default null.</summary>
+    /// <summary>
+    /// Whether a grant's <see cref="ClientGrant.Scope"/> includes a request, which must then pass <see cref="WhyDenied"/> too. By default,
+    /// a scope includes nothing. It is not called for grants without a scope.
+    /// </summary>
+    /// <param name="grant">The client's grant.</param>
+    /// <param name="request">A command, a query, or <see cref="ReadChanges"/>. Tables may be read.</param>
+    protected virtual bool ScopeAllows(ClientGrant grant, object request) => !State.Format.NeedsScopeRule;
+
+    /// <summary>
+    /// On chains with authorities, decides what the replicas show a client of the change feed, and whether it may copy the tables. By
+    /// default, both are denied if the rules override <see cref="WhyDenied"/>, or a query uses its <see cref="Caller"/> or its user.
+    /// </summary>
     /// <remarks>
     /// The filter may read tables, but sees their current rows, not those at the time of the change. An exception fails the subscription.
     /// </remarks>
     /// <param name="grant">The client's grant.</param>
     /// <returns>Null to show everything, which a grant with a scope is denied. A filter must take the scope into account itself.</returns>
-    protected virtual ChangeFilter? ChangeFilterFor(ClientGrant grant) => null;
+    protected virtual ChangeFilter? ChangeFilterFor(ClientGrant grant) =>
+        (_restrictsReads ??= RestrictedReads.AreIn(GetType(), Declarations)) ? ChangeFilter.Missing : null;
 }

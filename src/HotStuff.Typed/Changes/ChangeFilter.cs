@@ -8,6 +8,9 @@ public sealed class ChangeFilter(Func<Change, bool> change, Func<RowChange, bool
     private readonly Func<Change, bool> _change = change ?? throw new ArgumentNullException(nameof(change));
     private readonly Func<RowChange, bool> _row = row ?? throw new ArgumentNullException(nameof(row));
 
+    /// <summary>Stands in where rules restrict reads, but do not say what the feed may show. The client is denied.</summary>
+    internal static ChangeFilter Missing { get; } = new(_ => false, _ => false);
+
     /// <summary>Returns the bytes that the client gets in place of a stored change.</summary>
     internal byte[] Apply(Change read, byte[] stored) =>
         _change(read) ? ChangeEncoding.WithRowsWhere(stored, read, _row) : ChangeEncoding.Hidden(stored);

@@ -29,6 +29,15 @@ internal class FormatRules(MachineState state, StoredResponses responses)
     /// <summary>See <see cref="StoredContract"/>.</summary>
     public virtual bool StoresContract => true;
 
+    /// <summary>See <see cref="PageCursors"/>.</summary>
+    public virtual bool EncryptsCursors => true;
+
+    /// <summary>See <see cref="FailedTimers"/>.</summary>
+    public virtual bool RetriesTimers => true;
+
+    /// <summary>Whether only an override of <c>ScopeAllows</c> opens a scope, and none of <c>WhyDenied</c>.</summary>
+    public virtual bool NeedsScopeRule => true;
+
     /// <summary>See <see cref="BlockRoom"/>. A chain in memory has no host that would add the further blocks.</summary>
     public virtual bool BoundsBlocks => state.Context.BeginsVersionsInSteps;
 
@@ -51,10 +60,10 @@ internal class FormatRules(MachineState state, StoredResponses responses)
 
     public virtual JsonRules JsonIn(int version) => new(version);
 
-    /// <summary>The verdict of rules that do not check scopes themselves.</summary>
+    /// <summary>The verdict on requests for which nothing checks scopes. The text is part of stored responses.</summary>
     public virtual string? WhyScopeIsDenied(ClientGrant grant) => grant.Scope.Length == 0
         ? null
-        : $"{grant.Name} has the scope \"{grant.Scope}\", and the rules check no scopes: use a grant without one, or override WhyDenied";
+        : $"{grant.Name} has the scope \"{grant.Scope}\", and this request needs a grant without one";
 
     /// <summary>Checks the JSON of a client's request that has been deserialized.</summary>
     public virtual string? WhyIncomplete(ReadOnlySpan<byte> json, Handler handler) =>

@@ -22,6 +22,7 @@ internal sealed class CommandPath(
             _ => [(byte)AnswerKind.NotUnderstood],
         };
         state.EndCommand();
+        timers.Failed.Publish();
         return response;
     }
 

@@ -12,6 +12,9 @@ internal sealed class HandlerRunner(
     /// <summary>A call and its response share one journal entry.</summary>
     public const int MaxCallBytes = 8 * 1024 * 1024;
 
+    /// <summary>Whether the last run ended in a deliberate refusal, and not in a mistake such as a duplicate key.</summary>
+    public bool WasRefusedByRules { get; private set; }
+
     /// <summary>Null if the active rules do not understand the call.</summary>
     public ParsedRequest? TryParse(ReadOnlySpan<byte> call, bool isQuery)
     {
@@ -35,7 +38,7 @@ internal sealed class HandlerRunner(
 
     public byte[] Run(ReadOnlySpan<byte> call, ParsedRequest? request, ChangeCause cause)
     {
-        state.LastRun = default;
+        (state.LastRun, WasRefusedByRules) = (default, false);
         if (request is not var (handler, record))
             return [(byte)AnswerKind.NotUnderstood];
         if (cause != ChangeCause.Timer && state.Version >= handler.TimerOnlySince)
@@ -75,6 +78,7 @@ internal sealed class HandlerRunner(
         }
         catch (RuleRefusal refusal)
         {
+            WasRefusedByRules = true;
             return state.Format.Refused(refusal.Message, refusal.Detail);
         }
         catch (DuplicateKeyException duplicate)

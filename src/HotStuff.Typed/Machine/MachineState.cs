@@ -113,7 +113,10 @@ internal sealed class MachineState
         var time = Math.Max(_clock.Time, context.Time?.ToUnixTimeMilliseconds() ?? 0);
         Journal.LetTimePass(ref _clock, time - _clock.Time);
         _clock.Time = time;
+        var hadCursorSecret = Format.EncryptsCursors;
         TypedFormats.Raise(ref _clock, context.TypedFormat, Retention);
+        if (!hadCursorSecret && Format.EncryptsCursors)
+            PageCursors.CreateSecret(Store, context);
         Room.BeginCommand();
     }
 

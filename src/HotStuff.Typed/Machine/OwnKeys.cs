@@ -22,6 +22,8 @@ internal enum OwnEntry : byte
     Timer = (byte)'t',
     Usage = (byte)'u',
     Walk = (byte)'w',
+    CursorSecret = (byte)'x',
+    FailedTimer = (byte)'y',
 }
 
 /// <summary>Internal keys that are ordered by a number.</summary>

@@ -83,15 +83,21 @@ internal sealed class QueryPath(IServiceRules rules, MachineState state, Handler
         using var scope = new TableScope(state, isCommand: false);
         try
         {
-            if (request is ReadChanges && grant.Scope.Length > 0 && feed.FilterFor(grant) is null)
-                return $"changes show more than the scope \"{grant.Scope}\" of {grant.Name}";
-            return state.Budget.Run(name, () => rules.WhyDenied(grant, request));
+            return state.Budget.Run(name, () => rules.WhyDenied(grant, request)) ?? (request is ReadChanges ? WhyNoFeed(grant) : null);
         }
         catch (RuleRefusal refusal)
         {
             return refusal.Message;
         }
     }
+
+    private string? WhyNoFeed(ClientGrant grant) => feed.FilterFor(grant) switch
+    {
+        null when grant.Scope.Length > 0 => $"changes show more than the scope \"{grant.Scope}\" of {grant.Name}",
+        var filter when filter == ChangeFilter.Missing =>
+            "the rules restrict what a client may read, so they must override ChangeFilterFor to show it changes or copies",
+        _ => null,
+    };
 
     private void ListRows(in QueryContext context, RowsRequest request, IBufferWriter<byte> result)
     {

@@ -33,6 +33,8 @@ internal sealed class RequestLabels : IRequestLabels
 
     public Action<int, RequestOutcome>? TimerRan { get; set; }
 
+    public FailedTimer? FailedTimer { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     public int IndexOf(ReadOnlySpan<byte> request) => Envelope.Read(request) switch
     {
         { Kind: RequestKind.Invalid } => OwnersQuery.Is(request) ? Owners : Unknown,

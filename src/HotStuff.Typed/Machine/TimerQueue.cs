@@ -9,6 +9,8 @@ internal sealed class TimerQueue(MachineState state, HandlerRunner handlers, Typ
     // What a timer weighs in a block besides its writes. It also bounds the time of a step whose timers write nothing.
     private const int TimerBytes = 256;
 
+    public FailedTimers Failed { get; } = new(state, labels);
+
     private TimerBacklog All => new(Newest: state.Clock.Timers, Due: state.Clock.NextTimer, Number: 0);
 
     public static long NumberOf(byte[] key) => BinaryPrimitives.ReadInt64BigEndian(OwnKeys.RestOf(key));
@@ -40,7 +42,7 @@ internal sealed class TimerQueue(MachineState state, HandlerRunner handlers, Typ
         state.Budget.Spend();
         var key = OwnKeys.Of(timer);
         if (!state.Tables.Contains(key))
-            return false;
+            return Failed.Cancel(timer);
         state.Tables.Delete(key);
         return true;
     }
@@ -85,10 +87,14 @@ internal sealed class TimerQueue(MachineState state, HandlerRunner handlers, Typ
         // A timer is never refused. Otherwise a member could fill its quota to cancel a timer on which others rely.
         state.Store.Ledger?.ChargeCreatorOf(key);
         state.Store.DeleteCharged(key);
+        var (firstDue, failures) = Failed.Take(key);
         using var mark = views.Running.BeginOwn(CallKind.Timer, state.Context.Height, new(Envelope.NameOf(call), Envelope.JsonOf(call)));
         var result = handlers.Run(call, handlers.TryParse(call, isQuery: false), ChangeCause.Timer);
         views.ReportOwn(ChangeCause.Timer, state.Context, call, result);
         labels.ReportTimer(call, result);
+        // The run would have set the next timer of a periodic series, so only the rules may end it.
+        if (result[0] != (byte)AnswerKind.Answer && !handlers.WasRefusedByRules)
+            Failed.Add(NumberOf(key), firstDue, failures + 1, call);
     }
 
     private byte[] Encode(object command)

@@ -56,7 +56,7 @@ public sealed class TableRange<TOrder, TKey, TRow> : IEnumerable<KeyValuePair<TK
     /// <summary>The rows that meet a condition. Unlike LINQ's <c>Where</c>, it returns a range, which can be read in pages.</summary>
     /// <remarks>
     /// A page ends once it has used half of the request's remaining table operations, so it can be short or empty although more rows
-    /// follow. Its cursor then has the keys of a row that the condition may have rejected.
+    /// follow. Before typed format 6, its cursor then shows the keys of a row that the condition may have rejected.
     /// </remarks>
     public TableRange<TOrder, TKey, TRow> Filter(Func<TKey, TRow, bool> condition)
     {
@@ -75,9 +75,10 @@ public sealed class TableRange<TOrder, TKey, TRow> : IEnumerable<KeyValuePair<TK
         ArgumentNullException.ThrowIfNull(selector);
         if (size is < 1 or > MaxPageSize)
             throw new CallerMistakeException(FormattableString.Invariant($"the page size is {size}; allowed: 1 to {MaxPageSize}"));
-        var rest = string.IsNullOrEmpty(cursor) ? _entries : _entries.After(cursor);
+        var rest = string.IsNullOrEmpty(cursor) ? _entries : _entries.After(PageCursors.Read(_source.State, _entries, cursor));
         var (rows, last) = HasRowAtEachEntry ? ReadPage(rest, size) : SieveOf(rest).ReadPage(size);
-        return new TablePage<TItem>([.. rows.Select(row => selector(row.Key, row.Value))], last is null ? null : _entries.CursorAt(last));
+        var next = last is null ? null : PageCursors.Write(_source.State, _entries, last);
+        return new TablePage<TItem>([.. rows.Select(row => selector(row.Key, row.Value))], next);
     }
 
     /// <inheritdoc/>

@@ -48,6 +48,7 @@ public sealed class EveryOutputTests : Akka.TestKit.Xunit2.TestKit
         [ResponsesNearlyFull] = ("take 700 of 900 bytes", "healthy", report => report with { Responses = [new("all", "withId", 700, 900)] }),
         [StateInMemory] = ("response quota", "healthy", report => report),
         [PrivateValuesDegraded] = ("private values are missing (2): a.example is not reachable", "healthy", report => report),
+        [TimerFailed] = ("the timer ChargeRent has failed, and will be retried (failures: 3)", "healthy", report => report),
     };
 
     private static readonly Dictionary<ReplicaCondition, (string State, string Verdict, Func<NodeReport, NodeReport> Change)> OfPeer = new()
@@ -88,7 +89,7 @@ public sealed class EveryOutputTests : Akka.TestKit.Xunit2.TestKit
         var health = await new NodeObserver(node, TimeProvider.System).CheckAsync();
 
         var finding = Assert.Single(health.Findings);
-        var isReady = code is ResponsesNearlyFull or StateInMemory or PrivateValuesDegraded;
+        var isReady = code is ResponsesNearlyFull or StateInMemory or PrivateValuesDegraded or TimerFailed;
         Assert.Equal(code, finding.Code);
         Assert.Contains(Own[code].Text, finding.Text, StringComparison.Ordinal);
 
@@ -114,7 +115,7 @@ public sealed class EveryOutputTests : Akka.TestKit.Xunit2.TestKit
         // Other processes get neither the other notices, nor the words that the node has added.
         var status = StatusOf(node, health.Report is null ? null : health.ToStatus(), Good, Good);
         var shown = code == NotRunning ? new(NoAnswer) : code == Hung ? finding : finding with { Detail = null };
-        Assert.Equal(isReady && code != PrivateValuesDegraded ? [] : [$"  r1: {shown}"], status.Lines().Skip(1));
+        Assert.Equal(isReady && code is not (PrivateValuesDegraded or TimerFailed) ? [] : [$"  r1: {shown}"], status.Lines().Skip(1));
         if (health.Report is null)
             return;
 
@@ -183,6 +184,7 @@ public sealed class EveryOutputTests : Akka.TestKit.Xunit2.TestKit
         (node.SignerProblem, node.WouldMoveToDisk, node.IsRemoved) = (code == NoSigner ? "it is away" : null, code == StateInMemory, code == Removed);
         // Values that are only set aside are no finding.
         node.Counters.Values = code == PrivateValuesDegraded ? new(2, 0, ["a.example is not reachable"], []) : new(0, SetAside: 3, [], []);
+        ((SampleNode.Labels)node.Counters.Requests!.Labels).FailedTimer = code == TimerFailed ? new("ChargeRent", 3) : null;
         if (code == Paused)
             node.Pause();
         if (code == NotRunning)

@@ -213,5 +213,7 @@ public class CommandTests
         public string Query(Ask query) => $"{_runs.Count} {Now:O}";
 
         protected override string? WhyDenied(ClientGrant grant, object request) => Caller!.Name == "mallory" ? $"no {request.GetType().Name}" : null;
+
+        protected override ChangeFilter? ChangeFilterFor(ClientGrant grant) => null;
     }
 }

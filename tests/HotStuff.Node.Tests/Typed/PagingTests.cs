@@ -1,4 +1,3 @@
-using System.Buffers.Text;
 using static HotStuff.Typed.Tests.Register;
 
 namespace HotStuff.Typed.Tests;
@@ -24,14 +23,6 @@ public sealed class PagingTests : IDisposable
     }
 
     [Fact]
-    public async Task A_cursor_has_its_documented_bytes()
-    {
-        await FillAsync();
-
-        await _register.RunAsync(people => Assert.Equal("qBrUW4AAAAAAAAAB", people.ByKey().ToPage(2, cursor: null).Next));
-    }
-
-    [Fact]
     public async Task A_cursor_from_elsewhere_is_a_caller_error()
     {
         await FillAsync();
@@ -52,34 +43,6 @@ public sealed class PagingTests : IDisposable
             Assert.Equal(RefusalKind.NotUnderstood, refusal.Kind);
             Assert.EndsWith("start again without a cursor", refusal.Message, StringComparison.Ordinal);
         }
-    }
-
-    [Fact]
-    public async Task A_damaged_cursor_never_leaves_the_range()
-    {
-        await FillAsync();
-        var own = Base64Url.DecodeFromChars((await _register.ListAsync("b", 1, cursor: null)).Next);
-        var random = new Random(1);
-        var pages = 0;
-
-        for (var i = 0; i < 300; i++)
-        {
-            var bytes = new byte[random.Next(1, own.Length + 3)];
-            own.AsSpan(0, Math.Min(own.Length, bytes.Length)).CopyTo(bytes);
-            bytes[random.Next(bytes.Length)] = (byte)random.Next(256);
-            try
-            {
-                var page = await _register.ListAsync("b", 100, Base64Url.EncodeToString(bytes));
-                Assert.All(page.Items, key => Assert.InRange(key, 10, 14));
-                pages++;
-            }
-            catch (RefusedException refusal)
-            {
-                Assert.Equal(RefusalKind.NotUnderstood, refusal.Kind);
-            }
-        }
-
-        Assert.InRange(pages, 1, 299);
     }
 
     [Theory]

@@ -78,13 +78,15 @@ internal static class SampleNode
 
     private static BlockId Id(byte id) => new(new Digest([.. Enumerable.Repeat(id, Digest.Size)]));
 
-    private sealed record Labels(IReadOnlyList<string> Names) : IRequestLabels
+    internal sealed record Labels(IReadOnlyList<string> Names) : IRequestLabels
     {
         public string Service => "Ledger";
 
         public OperationPeaks Operations { get; } = PeaksOf(Names.Count);
 
         public Action<int, RequestOutcome>? TimerRan { get; set; }
+
+        public FailedTimer? FailedTimer { get; set; }
 
         public int IndexOf(ReadOnlySpan<byte> request) => throw new NotSupportedException();
 

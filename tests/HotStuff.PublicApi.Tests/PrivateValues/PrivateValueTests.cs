@@ -353,6 +353,8 @@ public sealed class PrivateValueTests : IAsyncLifetime
 
         public PrivateValueStatus Query(GetStatus get) => _prices.StatusOf(_offers[get.Item]);
 
+        protected override ChangeFilter? ChangeFilterFor(ClientGrant grant) => null;
+
         protected override string? WhyDenied(ClientGrant grant, object request) =>
             request is UsePrivateValues && grant.Name == "intern" ? "interns see no prices" : null;
     }

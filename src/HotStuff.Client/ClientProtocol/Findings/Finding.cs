@@ -17,7 +17,7 @@ internal sealed record Finding(ReplicaCondition Code, long? Value = null, long? 
     public bool PreventsWork => Impact > Impact.Clients;
 
     /// <summary>Whether a replica tells its clients of it.</summary>
-    public bool IsInStatus => FailsReadiness || Code == ReplicaCondition.PrivateValuesDegraded;
+    public bool IsInStatus => FailsReadiness || Code is ReplicaCondition.PrivateValuesDegraded or ReplicaCondition.TimerFailed;
 
     public string Text => HealthTable.RowOf(this).Text;
 

@@ -105,6 +105,10 @@ internal static class HealthTable
             Impact.Notice,
             (missing > 0 ? $"private values are missing ({missing})" : "its host has a problem with private values") + Opt($": {causes}"),
             "see \"Find a missing value\" in docs/operate/private-values.md"),
+        (TimerFailed, var failures, _, var name) => new(
+            Impact.Notice,
+            $"{Opt($"the timer {name}") ?? "a timer"} has failed{Opt($", and will be retried (failures: {failures})")}",
+            "see \"A timer fails\" in docs/operate/faulty-rules.md"),
 
         // The number of unheard validators is given only if the fault may be with the replica that reports them.
         (Disconnected or Silent, not null, _, _) => new(Impact.Unseen, "not heard by this replica, which may be cut off"),

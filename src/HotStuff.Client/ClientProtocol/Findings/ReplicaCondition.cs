@@ -38,6 +38,7 @@ internal enum ReplicaCondition
     ClientDenied = 29,
     ClientCutOff = 30,
     PrivateValuesDegraded = 31,
+    TimerFailed = 32,
 
     // What one replica, or the caller of a status, finds about a validator.
     Disconnected = 40,

@@ -29,6 +29,9 @@ internal sealed record NodeFacts(ReplicaId Self, EpochConfiguration Epoch, Owner
     /// <inheritdoc cref="NodeCounters.Values"/>
     public ValueReport? Values { get; init; }
 
+    /// <inheritdoc cref="StateMachine.IRequestLabels.FailedTimer"/>
+    public StateMachine.FailedTimer? FailedTimer { get; init; }
+
     public static NodeFacts Of(IOperatedNode node, NodeReport? report) => new(node.Self, node.Configuration, node.Owners, report)
     {
         IsRunning = !node.ConsensusSystem.WhenTerminated.IsCompleted,
@@ -38,5 +41,6 @@ internal sealed record NodeFacts(ReplicaId Self, EpochConfiguration Epoch, Owner
         SignerProblem = node.SignerProblem,
         Clients = node.OwnClients.Findings,
         Values = node.Counters.Values,
+        FailedTimer = node.Counters.Requests?.Labels.FailedTimer,
     };
 }

@@ -59,6 +59,7 @@ internal sealed class NodeHealth(NodeFacts facts)
             .. facts.Clients,
             .. facts.Report?.Responses is { } shares ? OfResponses(facts, shares) : [],
             facts.Values is { } values ? OfValues(values) : null,
+            facts.FailedTimer is { } timer ? new(TimerFailed, timer.Failures) { Detail = timer.Name } : null,
         ];
         return findings.OfType<Finding>();
     }

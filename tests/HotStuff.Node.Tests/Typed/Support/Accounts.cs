@@ -35,6 +35,8 @@ public sealed class Accounts : TypedStateMachine
         _ => "the account is not yours",
     };
 
+    protected override bool ScopeAllows(ClientGrant grant, object request) => request is Pay or Balance or ReadChanges;
+
     protected override ChangeFilter ChangeFilterFor(ClientGrant grant) => new(
         change => change.Is<Pay>(out var pay) && (Owns(grant, pay.From) || Owns(grant, pay.To)),
         row => row.Is<string, Account>("accounts", out var account, out _) && Owns(grant, account));

@@ -31,6 +31,9 @@ public class Shipments : TypedStateMachine
         _ => "this is not yours",
     };
 
+    protected override ChangeFilter? ChangeFilterFor(ClientGrant grant) =>
+        grant.IsObserver ? null : new(change => change.Caller?.Owner == grant.Owner, _ => true);
+
     private bool IsSeller(ClientGrant grant, string? user, string item) =>
         _items.GetValueOrDefault(item) is { } row && row.Owner == grant.Owner && row.User == user;
 }

@@ -35,6 +35,8 @@ public sealed class GuestBook : TypedStateMachine
     public static string Apply(Initial initial) => $"by {initial.User}";
 
     public string Apply(Sign sign) => _lines[_lines.Count + 1] = $"{_lines.Count + 1} {sign.User}";
+
+    protected override ChangeFilter? ChangeFilterFor(ClientGrant grant) => null;
 }
 
 /// <summary>A service that sets nothing but its authentication, and offers one command as a route, a controller and a hub.</summary>

@@ -102,6 +102,8 @@ public sealed class Vault : TypedStateMachine
     protected override string? WhyDenied(ClientGrant grant, object request) =>
         grant.Name == "guest" && request is UsePrivateValues ? "guests have no private values" : null;
 
+    protected override ChangeFilter? ChangeFilterFor(ClientGrant grant) => null;
+
     private PrivateValue Deed(string name)
     {
         Refuse(!_deeds.TryGetValue(name, out var value), Problem.Absent);
