@@ -151,6 +151,8 @@ internal class Ledger(params TableIndex<Ledger.Posting>[] laterIndexes) : TypedS
     protected override string? WhyDenied(ClientGrant grant, object request) =>
         grant.Scope.Length == 0 || request is ReadChanges or GetStatement { Account: 0 } ? null : "a tenant sees only the first account";
 
+    protected override bool ScopeAllows(ClientGrant grant, object request) => request is ReadChanges or GetStatement;
+
     protected override ChangeFilter? ChangeFilterFor(ClientGrant grant) => grant.Scope.Length == 0
         ? null
         : new ChangeFilter(change => change.Is<Deposit>(out var deposit) && deposit.Account == 0, row => row.Table == "postings");
