@@ -136,6 +136,14 @@ groups:
           summary: "{{ $labels.instance }} is down."
           manual: docs/operate/troubleshooting.md#a-node-does-not-start
 
+      - alert: HotStuffMetricsMissing
+        expr: up{job=~"hotstuff.*"} == 1 unless on (job, instance) hotstuff_ready
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} responds without the metrics of a replica, so no other alert covers it."
+          manual: docs/reference/metrics.md#collect-metrics
+
       - alert: HotStuffPeerDown
         # Replicas that this Prometheus scrapes have their own alerts.
         expr: >
@@ -250,6 +258,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $value }} private values that the chain does not know, and deletes them within 30 days."
           manual: docs/operate/restore.md#keep-private-values
+
+      - alert: HotStuffTimerFailed
+        expr: max by (job) (hotstuff_finding{code="timerFailed"})
+        labels: { severity: warning }
+        annotations:
+          summary: A timer of {{ $labels.job }} has failed. The log of each replica names it.
+          manual: docs/operate/faulty-rules.md#a-timer-fails
 
       - alert: HotStuffTableOperations
         expr: max by (job, name) (hotstuff_table_operations_peak / ignoring (name) group_left hotstuff_table_operations_limit) > 0.5

@@ -48,6 +48,7 @@ tests:
     input_series:
       - { series: 'up{job="hotstuff", instance="a"}', values: '1x30' }
       - { series: 'up{job="hotstuff", instance="b"}', values: '1x5 0x25' }
+      - { series: 'hotstuff_ready{job="hotstuff", instance="b", replica="r1"}', values: '1x5 stale' }
       - { series: 'hotstuff_ready{job="hotstuff", instance="a", replica="r0"}', values: '1x30' }
     promql_expr_test:
       - { expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[30m]))', eval_time: 9m, exp_samples: [] }
@@ -61,6 +62,7 @@ tests:
     input_series:
       - { series: 'up{job="hotstuff", instance="a"}', values: '1x5 0x25' }
       - { series: 'up{job="hotstuff", instance="b"}', values: '1x5 0x25' }
+      - { series: 'hotstuff_ready{job="hotstuff", instance="b", replica="r1"}', values: '1x5 stale' }
       - { series: 'hotstuff_ready{job="hotstuff", instance="a", replica="r0"}', values: '1x5 stale' }
     promql_expr_test:
       - expr: 'count by (alertname) (count_over_time(ALERTS{alertstate="firing"}[30m]))'
@@ -77,9 +79,11 @@ tests:
     interval: 1m
     input_series:
       - { series: 'up{job="hotstuff", instance="a"}', values: '1x5 0x25' }
+      - { series: 'hotstuff_ready{job="hotstuff", instance="a", replica="r0"}', values: '1x5 stale' }
       - { series: 'hotstuff_voting{job="hotstuff", instance="a", replica="r0"}', values: '1x5 stale' }
       - { series: 'hotstuff_max_faulty{job="hotstuff", instance="a", replica="r0"}', values: '1x5 stale' }
       - { series: 'up{job="hotstuff", instance="b"}', values: '1x5 0x25' }
+      - { series: 'hotstuff_ready{job="hotstuff", instance="b", replica="r1"}', values: '1x5 stale' }
       - { series: 'hotstuff_voting{job="hotstuff", instance="b", replica="r4"}', values: '0x5 stale' }
       - { series: 'hotstuff_max_faulty{job="hotstuff", instance="b", replica="r4"}', values: '1x5 stale' }
     promql_expr_test:
@@ -92,9 +96,11 @@ tests:
     interval: 1m
     input_series:
       - { series: 'up{job="hotstuff", instance="a"}', values: '1x5 0x25' }
+      - { series: 'hotstuff_ready{job="hotstuff", instance="a", replica="r0"}', values: '1x5 stale' }
       - { series: 'hotstuff_voting{job="hotstuff", instance="a", replica="r0"}', values: '1x5 stale' }
       - { series: 'hotstuff_max_faulty{job="hotstuff", instance="a", replica="r0"}', values: '2x5 stale' }
       - { series: 'up{job="hotstuff", instance="b"}', values: '1x5 0x25' }
+      - { series: 'hotstuff_ready{job="hotstuff", instance="b", replica="r1"}', values: '1x5 stale' }
       - { series: 'hotstuff_voting{job="hotstuff", instance="b", replica="r1"}', values: '1x5 stale' }
       - { series: 'hotstuff_max_faulty{job="hotstuff", instance="b", replica="r1"}', values: '2x5 stale' }
     promql_expr_test:
@@ -107,6 +113,7 @@ tests:
     interval: 1m
     input_series:
       - { series: 'up{job="hotstuff", instance="a"}', values: '1x5 0x25' }
+      - { series: 'hotstuff_ready{job="hotstuff", instance="a", replica="r0"}', values: '1x5 stale' }
       - { series: 'hotstuff_voting{job="hotstuff", instance="a", replica="r0"}', values: '1x5 stale' }
       - { series: 'hotstuff_max_faulty{job="hotstuff", instance="a", replica="r0"}', values: '0x5 stale' }
     promql_expr_test:
@@ -137,6 +144,7 @@ tests:
     interval: 1m
     input_series:
       - { series: 'up{job="hotstuff", instance="a"}', values: '1x30' }
+      - { series: 'hotstuff_ready{job="hotstuff", instance="a", replica="r0"}', values: '1x30' }
       - { series: 'hotstuff_voting{job="hotstuff", instance="a", replica="r0"}', values: '1x30' }
       - { series: 'hotstuff_quorum{job="hotstuff", instance="a", replica="r0"}', values: '3x30' }
       - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r0", member="alpha"}', values: '1x30' }
@@ -153,6 +161,7 @@ tests:
     interval: 1m
     input_series:
       - { series: 'up{job="hotstuff", instance="a"}', values: '1x30' }
+      - { series: 'hotstuff_ready{job="hotstuff", instance="a", replica="r0"}', values: '1x30' }
       - { series: 'hotstuff_voting{job="hotstuff", instance="a", replica="r0"}', values: '1x30' }
       - { series: 'hotstuff_quorum{job="hotstuff", instance="a", replica="r0"}', values: '3x30' }
       - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r0", member="alpha"}', values: '1x30' }
@@ -160,6 +169,7 @@ tests:
       - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r2", member="delta"}', values: '1x30' }
       - { series: 'hotstuff_validator_working{job="hotstuff", instance="a", replica="r0", validator="r3", member="gamma"}', values: '1x5 0x25' }
       - { series: 'up{job="hotstuff", instance="d"}', values: '1x5 0x25' }
+      - { series: 'hotstuff_ready{job="hotstuff", instance="d", replica="r3"}', values: '1x5 stale' }
       - { series: 'hotstuff_voting{job="hotstuff", instance="d", replica="r3"}', values: '1x5 stale' }
       - { series: 'hotstuff_max_faulty{job="hotstuff", instance="d", replica="r3"}', values: '1x5 stale' }
     promql_expr_test:
@@ -554,3 +564,30 @@ tests:
         eval_time: 9m
         exp_samples:
           - { labels: '{name="Total"}', value: 1 }
+
+  - name: a target responds without the metrics of a replica, and a seed has its own job
+    interval: 1m
+    input_series:
+      - { series: 'up{job="hotstuff", instance="a"}', values: 1x30 }
+      - { series: 'up{job="hotstuff", instance="b"}', values: 1x30 }
+      - { series: 'up{job="seeds", instance="c"}', values: 1x30 }
+      - { series: 'hotstuff_ready{job="hotstuff", instance="a", replica="r0"}', values: 1x30 }
+      - { series: 'hotstuff_ready{job="hotstuff", instance="b", replica="r1"}', values: 1x5 stale }
+    promql_expr_test:
+      - { expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})', eval_time: 9m, exp_samples: [] }
+      - expr: 'count by (alertname, instance) (ALERTS{alertstate="firing"})'
+        eval_time: 12m
+        exp_samples:
+          - { labels: '{alertname="HotStuffMetricsMissing", instance="b"}', value: 1 }
+
+  - name: a timer fails on all replicas, and later succeeds
+    interval: 1m
+    input_series:
+      - { series: 'hotstuff_finding{job="hotstuff", instance="a", code="timerFailed"}', values: 1x3 stale }
+      - { series: 'hotstuff_finding{job="hotstuff", instance="b", code="timerFailed"}', values: 1x3 stale }
+    promql_expr_test:
+      - expr: 'count by (alertname) (ALERTS{alertstate="firing"})'
+        eval_time: 1m
+        exp_samples:
+          - { labels: '{alertname="HotStuffTimerFailed"}', value: 1 }
+      - { expr: 'count by (alertname) (ALERTS{alertstate="firing"})', eval_time: 6m, exp_samples: [] }
