@@ -85,7 +85,7 @@ public sealed class ResponseQuotaTests
 
         Assert.Equal("\01"u8, _office.Run(Named(1, Start + Day), Start + Day));
         _office.Run(Envelope.Tick, Start + Day + 1);
-        Assert.Equal("cj", _office.OwnEntriesOf());
+        Assert.Equal("cdjx", _office.OwnEntriesOf());
     }
 
     [Fact]

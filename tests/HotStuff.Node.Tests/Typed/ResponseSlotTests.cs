@@ -88,7 +88,7 @@ public sealed class ResponseSlotTests
 
         _office.Run(Envelope.Tick, Start + 70_000);
 
-        Assert.Equal("cjj", _office.OwnEntriesOf());
+        Assert.Equal("cdjjx", _office.OwnEntriesOf());
     }
 
     internal static byte[] Use(byte number, string name = "Order", string json = """{"prices":{},"tags":[]}""") =>

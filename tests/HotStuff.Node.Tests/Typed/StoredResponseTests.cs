@@ -59,13 +59,13 @@ public sealed class StoredResponseTests
         byte[] late = Command(1, "Order", Order, Start + 9), early = Command(2, "Order", Order, Start);
         _office.Run(late);
         _office.Run(early);
-        Assert.Equal("cggjju", _office.OwnEntriesOf());
+        Assert.Equal("cdggjjux", _office.OwnEntriesOf());
 
         Assert.Equal("\02"u8, _office.Run(early, Start + 60_000, session: 2));
         Assert.Equal((byte)AnswerKind.OutOfTime, _office.Run(early, Start + 60_001)[0]);
         Assert.Equal("\01"u8, _office.Run(late, Start + 60_009));
         _office.Run(Envelope.Tick, Start + 60_010);
-        Assert.Equal("cjj", _office.OwnEntriesOf());
+        Assert.Equal("cdjjx", _office.OwnEntriesOf());
     }
 
     [Fact]

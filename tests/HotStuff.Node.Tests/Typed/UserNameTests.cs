@@ -56,6 +56,8 @@ public sealed class Notes : TypedStateMachine
         else
             Schedule(Now, remind with { User = remind.About });
     }
+
+    protected override ChangeFilter? ChangeFilterFor(ClientGrant grant) => null;
 }
 
 public sealed class UserNameTests
