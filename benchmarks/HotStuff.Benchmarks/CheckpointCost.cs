@@ -42,7 +42,7 @@ internal sealed class CheckpointCost : IDisposable
         var disk = new RocksDisk(Path.Combine(_directory.FullName, "state"), cacheBytes: 512 << 20) { ServesCommands = false };
         // The blocks here are empty, so they count a sixteenth of what full ones would.
         _stored = new StoredState(new(_state, Chain, _store, disk, IsOnDisk: false) { BatchCommands = 1_000_000 / 16 });
-        _stored.Start(Height.Genesis, replays: false);
+        _stored.Start(Height.Genesis);
     }
 
     public static int Run(string[] arguments)

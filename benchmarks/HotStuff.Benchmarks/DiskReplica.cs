@@ -23,7 +23,7 @@ internal sealed class DiskReplica : IDisposable
         State = state;
         _store = RocksDbStore.Open(directory, chain, state.Limits, Durability.Fsync);
         _stored = new StoredState(new(state, chain, _store, new RocksDisk(Path.Combine(directory, "state"), CacheBytes), IsOnDisk: true));
-        _stored.Start(committed, replays: false);
+        _stored.Start(committed);
     }
 
     public ReplicatedState State { get; }

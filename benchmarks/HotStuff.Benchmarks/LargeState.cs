@@ -36,7 +36,7 @@ internal sealed class LargeState : IDisposable
         Random.Shared.NextBytes(_value);
         var disk = new RocksDisk(_directory.FullName, cacheBytes: 512 << 20);
         _stored = isOnDisk ? new StoredState(new(_state, Chain, _store, disk, IsOnDisk: true)) : null;
-        _stored?.Start(Height.Genesis, replays: false);
+        _stored?.Start(Height.Genesis);
     }
 
     public static int Run(string[] arguments)

@@ -13,8 +13,6 @@ internal static class ZoneRule
         "depends on the machine's time zone: put a DateTimeOffset into the command, "
         + "or use DateTimeOffset.ParseExact with InvariantCulture and DateTimeStyles.AssumeUniversal");
 
-    private const int MaxTypes = 1000;
-
     public static (DiagnosticDescriptor Rule, string Name)? Check(IOperation operation) => operation switch
     {
         IInterpolationOperation { Expression.Type: var type, FormatString: var format } when IsDateTime(type) && WritesZone(format) =>
@@ -39,9 +37,10 @@ internal static class ZoneRule
         },
         { ContainingType.Name: "Convert" or "IConvertible", Name: "ToDateTime" } => true,
         { ContainingType.Name: "TimeZone" } method => Rules.NamespaceOf(method.ContainingType) == "System",
+        // Deserializing a record is allowed, because a state machine reads its own entries that way, and those have offsets.
         var method when IsOfDocuments(method.ContainingType) =>
             method.Name.IndexOf("DateTime", StringComparison.Ordinal) >= 0
-            || (method.Name is "Deserialize" or "GetValue" or "TryGetValue" or "GetValues" && HasTime(method.TypeArguments)),
+            || (method.Name is "Deserialize" or "GetValue" or "TryGetValue" or "GetValues" && method.TypeArguments.Any(IsTime)),
         _ => false,
     };
 
@@ -64,31 +63,6 @@ internal static class ZoneRule
     }
 
     private static bool WritesZone(IOperation? format) => TextOf(format) is { } text && (text == "U" || text.Contains('z'));
-
-    /// <summary>Whether JSON of these types can contain a time.</summary>
-    private static bool HasTime(IEnumerable<ITypeSymbol> roots)
-    {
-        var (seen, open) = (new HashSet<ITypeSymbol>(SymbolEqualityComparer.Default), new Queue<ITypeSymbol>(roots));
-        while (open.Count > 0 && seen.Count < MaxTypes)
-        {
-            foreach (var part in open.Dequeue() is var type && seen.Add(type) ? PartsOf(type) : [])
-                open.Enqueue(part);
-        }
-
-        return seen.Any(IsTime);
-    }
-
-    private static IEnumerable<ITypeSymbol> PartsOf(ITypeSymbol type) => type switch
-    {
-        IArrayTypeSymbol array => [array.ElementType],
-        INamedTypeSymbol named => Rules.WithBases(named)
-            .Where(one => !Rules.NamespaceOf(one).StartsWith("System", StringComparison.Ordinal))
-            .SelectMany(one => one.GetMembers().OfType<IPropertySymbol>())
-            .Where(property => !property.IsStatic)
-            .Select(property => property.Type)
-            .Concat(named.TypeArguments),
-        _ => [],
-    };
 
     private static IOperation? ArgumentOf(IInvocationOperation call, string name) =>
         call.Arguments.FirstOrDefault(argument => argument.Parameter?.Name == name)?.Value;

@@ -19,7 +19,7 @@ public sealed class TimeZoneRuleTests
     [InlineData("(DateTimeOffset?)new System.Xml.Linq.XElement(\"a\")")]
     [InlineData("JsonElement.Parse(text).GetDateTimeOffset()")]
     [InlineData("System.Text.Json.Nodes.JsonNode.Parse(text).GetValue<DateTimeOffset>()")]
-    [InlineData("JsonSerializer.Deserialize<List<Order>>(text)")]
+    [InlineData("JsonSerializer.Deserialize<DateTimeOffset?>(text)")]
     [InlineData("Now.DateTime.ToString(\"HH:mmzzz\", culture)")]
     [InlineData("FormattableString.Invariant($\"{Now.DateTime:U}\")")]
     [InlineData("Now.DateTime.ToFileTime()")]
@@ -35,7 +35,7 @@ public sealed class TimeZoneRuleTests
     [InlineData("DateTime.Parse(text, culture, DateTimeStyles.AdjustToUniversal)")]
     [InlineData("DateTime.ParseExact(text.AsSpan(), \"yyyy-MM-dd\", culture)")]
     [InlineData("(DateOnly.ParseExact(text, \"O\", culture), Now.ToString(\"HH:mmzzz\", culture), Now.ToFileTime())")]
-    [InlineData("(JsonSerializer.Deserialize<Dictionary<string, JsonElement>>(text), JsonSerializer.Serialize(Now))")]
+    [InlineData("(JsonSerializer.Deserialize<List<Order>>(text), JsonSerializer.Serialize(Now))")]
     public async Task A_call_that_is_the_same_in_every_time_zone_builds(string call) => Assert.Equal("", await FindAsync(call));
 
     private static Task<string> FindAsync(string call) => AnalyzerTests.FindAsync($$"""
