@@ -100,7 +100,7 @@ internal static class ValueMutants
             "FalseBytes", "ValuesArrive", firstSeed: 1),
         Of(
             "a value is not reported while its transfer lasts",
-            new("Holding/Holding.cs", "TimeSpan.FromSeconds(15)", "TimeSpan.FromDays(1)"),
+            new("Holding/Holding.cs", "EndsWithinAsync(SlowInterval,", "EndsWithinAsync(1000 * SlowInterval,"),
             "slow false bytes", "ValuesArrive", firstSeed: 1),
     ];
 

@@ -51,8 +51,8 @@ internal sealed class MemberHosts(Func<int?> ownReplica, Func<ReplicaId, NodePla
         var all = member.Contacts.Select((contact, slot) => new Source(member.Id, member.Name, contact, slot, member.Id == self));
         return member.Id == self
             ? all.Where(source => source.Contact.Replica != OwnReplica || (isSwitchedOff && !source.Contact.IsLeaving))
-            : all.Reverse().OrderBy(source => WishOf(source.Contact)).ThenBy(source => NodeOf(source.Contact.Replica)?.Member != member.Id)
-                .Take(MaxTriedOfOthers);
+            : all.Reverse().OrderBy(source => WishOf(source.Contact) == HostRole.Joining).ThenBy(source => WishOf(source.Contact))
+                .ThenBy(source => NodeOf(source.Contact.Replica)?.Member != member.Id).Take(MaxTriedOfOthers);
     }
 
     private HostRole WishOf(int? replica, bool isLeaving) => (replica, NodeOf(replica)) switch

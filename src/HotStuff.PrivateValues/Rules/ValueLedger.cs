@@ -101,8 +101,10 @@ internal class ValueLedger(TypedStateMachine machine, Func<int, ReaderShare> sha
         row = row with { HasTail = true, Due = row.Origin!.IsErased ? row.Due : Math.Max(Now + ErasedMilliseconds, retried) };
         if (row.Due > Now && row.Has(HolderState.Erasing))
             return row;
+        // One host confirms for its member, so another learns of the erasure only from the row.
+        var needed = row.Holders.Any(holder => ContactsOf(holder.Member).Length > 1) ? State.Retention.AllExpired : retried;
         // While the service's rows name the value, no other value may get its id.
-        var due = row.Rows > 0 ? ValueRow.Never : Math.Min(row.Due, retried);
+        var due = row.Rows > 0 ? ValueRow.Never : Math.Min(row.Due, needed);
         return due > Now ? row.Moved(HolderState.Erasing, HolderState.Done) with { Due = due } : null;
     }
 

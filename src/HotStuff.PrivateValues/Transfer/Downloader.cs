@@ -11,6 +11,9 @@ internal sealed class Downloader(Holder holder)
     // After this time, a host that was slow or down gets another chance.
     private static readonly TimeSpan Memory = TimeSpan.FromSeconds(30);
 
+    // A holder that restarts has another contact, which a fetch beside a slow one must learn.
+    private static readonly TimeSpan ContactAge = TimeSpan.FromSeconds(5);
+
     // Only of hosts whose last transfer has failed, or has taken long.
     private readonly ConcurrentDictionary<(string Member, int Slot), (double BytesPerSecond, long At)> _speeds = new();
 
@@ -18,8 +21,7 @@ internal sealed class Downloader(Holder holder)
     public async Task<(List<ValueRow> Missing, string Reasons)> DownloadAsync(
         Holding holding, List<ValueRow> rows, ImmutableArray<Peer> members, CancellationToken cancellation)
     {
-        var sources = members.SelectMany(member => holder.Hosts.SourcesOf(member, holding.Self))
-            .OrderBy(one => !one.IsOwnMember).ThenBy(one => one.Id != holding.Sender).ToList();
+        var (sources, readAt) = (Sources(), holder.Time.GetTimestamp());
         var (failed, reasons) = (new HashSet<Source>(), new OrderedDictionary<Source, string>());
         for (var source = Next(SpeedOf); source is not null && rows.Count > 0;)
         {
@@ -38,12 +40,21 @@ internal sealed class Downloader(Holder holder)
                 failed.RemoveWhere(IsForgotten);
             else
                 failed.Add(source);
+            if (transfer.HasProgressed && rows.Count > 0 && holder.Time.GetElapsedTime(readAt) >= ContactAge)
+            {
+                members = (await holding.ReadAsync([], cancellation)).Members;
+                (sources, readAt) = (Sources(), holder.Time.GetTimestamp());
+            }
+
             source = Next(transfer.HasProgressed ? Hope : SpeedOf);
         }
 
         var silent = members.Where(one => one.Id != holding.Self && one.Contacts.IsEmpty && rows.Exists(row => row.IsAt(one.Id)))
             .Select(member => $"{member.Name} has not started a host with private values");
         return (rows, string.Join("; ", reasons.Values.Concat(silent).DefaultIfEmpty("no other current member has it")));
+
+        List<Source> Sources() => members.SelectMany(member => holder.Hosts.SourcesOf(member, holding.Self))
+            .OrderBy(one => !one.IsOwnMember).ThenBy(one => one.Id != holding.Sender).ToList();
 
         bool IsListed(Source one) => rows.Exists(row => row.IsAt(one.Id));
 

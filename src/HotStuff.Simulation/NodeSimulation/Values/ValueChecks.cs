@@ -126,7 +126,11 @@ internal sealed class ValueChecks(NodeWorld world, IReadOnlyList<SimulatedHost> 
     public string? FindExpiring() => secrets.Where(secret => secret.EraseAt > Now && secret.EraseAt < Now.AddMinutes(1))
         .Select(secret => $"the end of {secret}").FirstOrDefault();
 
-    public bool IsFiled(Secret secret) => _decisions.ContainsKey((secret.Value!.Id, secret.Sender.Id));
+    public bool IsFiled(Secret secret)
+    {
+        CatchUp();
+        return _decisions.ContainsKey((secret.Value!.Id, secret.Sender.Id));
+    }
 
     private static bool IsLost(PrivateValueStatus status) => status is { Undelivered: [_, ..], Holders: [] };
 
