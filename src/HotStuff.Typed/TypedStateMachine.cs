@@ -199,6 +199,8 @@ public abstract class TypedStateMachine
 
     string? IStoredMachine.WhyMisread(string contract, int lastVersion) => _changes.Contract.WhyMisread(contract, lastVersion);
 
+    string? IStoredMachine.FindMisreadEntries() => new IndexCheck(Declarations, State).FindDifference();
+
     bool ITimedMachine.TryRead(in CommandContext next, ReadOnlySpan<byte> query, IBufferWriter<byte> result) =>
         _queries.TryRead(next, query, result);
 

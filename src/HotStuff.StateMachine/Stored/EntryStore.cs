@@ -41,6 +41,9 @@ internal interface IStoredMachine
     /// <summary>Null if this program reads entries as the one with that contract did, up to a version of the rules.</summary>
     string? WhyMisread(string contract, int lastVersion) => null;
 
+    /// <summary>Looks at some of the entries for a difference that no contract shows. Null if it finds none.</summary>
+    string? FindMisreadEntries() => null;
+
     /// <summary>Called after the entries have been replaced with the state at the given height.</summary>
     /// <exception cref="ContractException">This program would misread them.</exception>
     void OnRestored(Height height)

@@ -19,4 +19,7 @@ internal interface ITable
 
     /// <summary>Reads a stored row as that version does; null if there is none, or if it cannot be read.</summary>
     object? ReadableRowIn(int version, byte[]? json);
+
+    /// <summary>The entries that a stored row should have in an index; null if the row cannot be read.</summary>
+    List<byte[]>? EntriesOf(StoredIndex index, KeyValuePair<byte[], byte[]> stored);
 }

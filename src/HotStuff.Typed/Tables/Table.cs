@@ -200,6 +200,11 @@ public sealed class Table<TKey, TRow> : IReadOnlyDictionary<TKey, TRow>, ITable
 
     object? ITable.ReadableRowIn(int version, byte[]? json) => JsonIn(Owner.JsonRules with { Version = version }).TryRead(json);
 
+    List<byte[]>? ITable.EntriesOf(StoredIndex index, KeyValuePair<byte[], byte[]> stored) =>
+        JsonIn(JsonRulesOf(index)).TryRead(stored.Value) is { } row
+            ? index.EntriesOfStored(Owner, row, stored.Key.AsSpan(_prefix.Length)) ?? []
+            : null;
+
     private RowJson<TRow> JsonIn(JsonRules rules) => _json?.Rules == rules ? _json : RowJson<TRow>.In(rules);
 
     /// <summary>Encodes a key. The span is valid until the next call.</summary>

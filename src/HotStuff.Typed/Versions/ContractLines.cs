@@ -81,8 +81,7 @@ internal sealed class ContractLines
         foreach (var index in IndexesOf(table))
         {
             var (many, unique) = (index.Declaration.HasManyKeys ? "many " : "", index.Declaration.IsUnique ? " unique" : "");
-            var keys = _isStored ? $", whose function gives {IndexProbe.DigestOf(index, RowOf(table), _version)}" : "";
-            yield return $"index {index.Declaration.Name} of {table.Name}: {many}{index.KeyFormat.Describe(ShortNameOf)}{unique}{keys}";
+            yield return $"index {index.Declaration.Name} of {table.Name}: {many}{index.KeyFormat.Describe(ShortNameOf)}{unique}";
         }
     }
 

@@ -12,6 +12,9 @@ namespace HotStuff.Typed;
 /// </remarks>
 internal sealed class StoredContract(Declarations declarations, MachineState state)
 {
+    public const string Step = "Start the previous program, and put the change under a new version of the rules (docs/build/versions.md). "
+        + "On a development chain, delete the data instead";
+
     private readonly SortedSet<string> _subjects = new(StringComparer.Ordinal);
     private readonly Dictionary<(int Version, string Subject), string[]> _lines = [];
     private List<ITable> _unrecorded = [];
@@ -50,9 +53,7 @@ internal sealed class StoredContract(Declarations declarations, MachineState sta
             if (!own.SequenceEqual(recorded, StringComparer.Ordinal))
             {
                 return string.Create(CultureInfo.InvariantCulture, $"this program would misread the {subject} of version {version}. ")
-                    + $"Stored: {Listed(recorded.Except(own))}. This program: {Listed(own.Except(recorded))}. "
-                    + "Start the previous program, and put the change under a new version of the rules (docs/build/versions.md). "
-                    + "On a development chain, delete the data instead";
+                    + $"Stored: {Listed(recorded.Except(own))}. This program: {Listed(own.Except(recorded))}. {Step}";
             }
         }
 
@@ -131,7 +132,6 @@ internal sealed class StoredContract(Declarations declarations, MachineState sta
     {
         if (_lines.TryGetValue((version, subject), out var lines))
             return lines;
-        using var culture = new CultureScope(state.FormatRulesOf(Consensus.ProtocolLimits.LatestTypedFormat));
         var tables = declarations.Tables.Where(one => one.Since <= version && SubjectOf(one.Table) == subject).Select(one => one.Table);
         var timers = declarations.OwnHandlersIn(version).Where(one => !one.IsQuery && SubjectOf(one) == subject).Select(one => one.Request);
         return _lines[(version, subject)] =

@@ -147,6 +147,8 @@ public sealed partial class ChangedProgramTests
             return null;
         }
 
+        if (((IStoredMachine)machine).FindMisreadEntries() is not null)
+            return null;
         var chain = new Blocks(machine).Next().Next(2 * StoredResponses.Day);
         return Blocks.TextOf(chain.Run([(byte)RequestKind.Query, .. Machines.Call("Show", "{}")]));
     }

@@ -17,7 +17,7 @@ public sealed class StoredContractTests
 
         Assert.Equal(
             "1\ttable suppliers\ttable suppliers: Int32 -> #1\n"
-            + "1\ttable suppliers\tindex country of suppliers: String, whose function gives a0dffc25\n"
+            + "1\ttable suppliers\tindex country of suppliers: String\n"
             + "1\ttable suppliers\ttype #1(id: Int32, country: String)\n",
             System.Text.Encoding.UTF8.GetString(machine.EntriesOf().Single(entry => entry.Key is [0, (byte)OwnEntry.Contract]).Value));
     }
@@ -79,6 +79,26 @@ public sealed class StoredContractTests
         Assert.Equal(20, await new TypedClient(cluster.Client).ReadAsync(new CountSuppliers()));
     }
 
+    /// <summary>The file <c>build</c> of 0.7.0 has only its first line.</summary>
+    [Theory]
+    [Trait("Run", "long")]
+    [InlineData(5)]
+    [InlineData(Latest.Format)]
+    public async Task Without_any_contract_the_stored_entries_stop_a_build_with_another_index(int format)
+    {
+        await using var cluster = await CreateAsync(format, isIndexed: format != 5);
+        await cluster.KillAsync(0);
+        var build = Path.Combine(cluster.DataDirectoryOf(0), "build");
+        await File.WriteAllTextAsync(build, "earlier");
+        Directory.Delete(Path.Combine(cluster.DataDirectoryOf(0), "checksums"), recursive: true);
+
+        var problem = await Assert.ThrowsAnyAsync<Exception>(() => cluster.UpgradeAsync<IndexedInLowerCase>(0));
+
+        Assert.Contains("misread the index country of suppliers", problem.Message, StringComparison.Ordinal);
+        await File.WriteAllTextAsync(build, "");
+        await cluster.UpgradeAsync<IndexedInLowerCase>(0);
+    }
+
     [Theory]
     [InlineData(5, 40_000, false)]
     [InlineData(Latest.Format, 40_000, true)]
@@ -96,14 +116,15 @@ public sealed class StoredContractTests
         Assert.Equal(isDue, state.IsSnapshotDue);
     }
 
-    private static async Task<TestCluster> CreateAsync(int format)
+    private static async Task<TestCluster> CreateAsync(int format, bool isIndexed = false)
     {
-        var cluster = await TestCluster.CreateAsync<Suppliers>(new TestClusterOptions
+        var options = new TestClusterOptions
         {
             Replicas = 1,
             Chain = ChainOptions.Default,
             Limits = ChainOptions.Default.Limits with { SnapshotBlocks = 16, TypedFormat = format },
-        });
+        };
+        var cluster = await (isIndexed ? TestCluster.CreateAsync<Indexed>(options) : TestCluster.CreateAsync<Suppliers>(options));
         for (var id = 0; id < 20; id++)
             await new TypedClient(cluster.Client).SendAsync(new AddSupplier(new(id, "DE")));
         await Eventually.Holds(async () =>
@@ -143,12 +164,14 @@ public sealed class StoredContractTests
 
     public sealed class Indexed() : Rules(new TableIndex<string, Supplier>("country", row => row.Country));
 
+    public sealed class IndexedInLowerCase() : Rules(new TableIndex<string, Supplier>("country", row => row.Country.ToLowerInvariant()));
+
     public sealed class IndexedLater() : Rules(new TableIndex<string, Supplier>("country", row => row.Country, since: 2))
     {
         public override int LatestVersion => 2;
     }
 
-    public sealed class IndexedOtherwise() : Rules(new TableIndex<string, Supplier>("country", row => row.Country.Trim(), since: 2))
+    public sealed class IndexedOtherwise() : Rules(new TableIndex<string, Supplier>("country", row => row.Country, unique: true, since: 2))
     {
         public override int LatestVersion => 2;
     }

@@ -31,12 +31,16 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     public bool TryStart(Height committed)
     {
         var (stored, started) = (setup.Checksums.Stored, setup.Time.GetTimestamp());
-        var isNewBuild = stored?.Build?.Split('\n', 2)[0] != setup.Build;
-        if (isNewBuild)
-            RequireContract(stored, committed);
+        var previous = stored?.Build;
+        var isNewBuild = previous?.Split('\n', 2)[0] != setup.Build;
+        // Unlike the state's own contract, that of the last build covers every typed format, and a replay from block 1.
+        if (isNewBuild && previous is not null && committed > Height.Genesis && setup.Store.FindCommitted(committed) is { } last)
+            Refuse(setup.State.Stored?.WhyMisread(previous, setup.State.VersionIn(last.Epoch)));
         // A new build would otherwise be checked only by the replay after some later crash, when the old one may be gone.
         if (setup.Unnamed is null)
             setup.Backend.Start(committed, isNewBuild && stored is not null ? saved => _replay.Check(saved, stored, started) : null);
+        if (isNewBuild && previous is not "")
+            Refuse(setup.State.Stored?.FindMisreadEntries());
         var isComplete = _replay.TryRun(committed);
         if (setup.IsStopping())
             return false;
@@ -78,14 +82,10 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
     /// <summary>Requests a snapshot from peers; the reply is <see cref="ReplicaEvent.CheckpointFetched"/>.</summary>
     public void RequestSnapshot(IActorRef sync) => sync.Tell(new SyncActor.FetchState(_needed));
 
-    /// <summary>Unlike the state's own contract, that of the last build covers every typed format, and a replay from block 1.</summary>
-    private void RequireContract(StoredChecksums? stored, Height committed)
+    private static void Refuse(string? problem)
     {
-        if (stored?.Build is { } previous && committed > Height.Genesis && setup.Store.FindCommitted(committed) is { } last
-            && setup.State.Stored?.WhyMisread(previous, setup.State.VersionIn(last.Epoch)) is { } problem)
-        {
-            throw new ContractException($"{problem}. If the previous program was the wrong one, delete the data directory's file 'build'");
-        }
+        if (problem is not null)
+            throw new ContractException($"{problem}. If an earlier program was the wrong one, empty the data directory's file 'build'");
     }
 
     private void MarkMissing()
@@ -115,7 +115,7 @@ internal sealed class StateRecovery(ExecutorSetup setup, ILoggingAdapter log)
         catch (ContractException)
         {
             // The chain has shown this build to be wrong, so the next one need not be like it.
-            setup.Checksums.Stored?.Build = null;
+            setup.Checksums.Stored?.Build = "";
             throw;
         }
 

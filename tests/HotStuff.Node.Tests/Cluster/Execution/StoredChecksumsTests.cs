@@ -27,7 +27,7 @@ public sealed class StoredChecksumsTests : IDisposable
         var problem = Assert.Throws<StoreException>(() => Open().Check(block, 119));
 
         Assert.StartsWith("block 5 has other results", problem.Message, StringComparison.Ordinal);
-        Assert.Contains($"delete {Path.Combine(_files.File("data"), "checksums")} ", problem.Message, StringComparison.Ordinal);
+        Assert.Contains($"delete {Path.Combine(_files.File("data"), "checksums")}, ", problem.Message, StringComparison.Ordinal);
     }
 
     [Fact]
