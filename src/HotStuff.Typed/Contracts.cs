@@ -13,8 +13,8 @@ public interface IQuery<TAnswer>;
 
 /// <summary>A command or query, or a part of one, that names the end user for whom a member sends it.</summary>
 /// <remarks>
-/// The name begins with the member, as in <c>alpha/ann</c>, which replicas verify. The rest is the member's word. On a chain that was
-/// founded before typed format 6, names lack the member.
+/// The name begins with the member, as in <c>alpha/ann</c>, which replicas verify. The rest is the member's word. If a member names no
+/// user, the rules see its own name. On a chain that was founded before typed format 6, names lack the member, and null stays null.
 /// </remarks>
 public interface IUserRequest
 {

@@ -175,7 +175,7 @@ public sealed class TypedClient
     {
         await CallerContext.LeaveAsync();
         ArgumentOutOfRangeException.ThrowIfNegative(number);
-        Users?.Admit();
+        Admit();
         // A query sees this client's commands. Without one, replicas that are behind could deny the change.
         if (!IsObserver)
             await TickAsync(cancellationToken);
@@ -275,7 +275,7 @@ public sealed class TypedClient
     public async Task<IReadOnlyList<ChainOwner>> GetOwnersAsync(CancellationToken cancellationToken = default)
     {
         await CallerContext.LeaveAsync();
-        Users?.Admit();
+        Admit();
         if (await _client.TryQueryLatestAsync(OwnersQuery.Request, cancellationToken) is { } latest)
             return OwnersQuery.Read(latest.Result.Span);
         // A query sees this client's commands. Without one, a faulty replica and a slow one could agree on the owners of an old epoch.
@@ -294,7 +294,7 @@ public sealed class TypedClient
     public async IAsyncEnumerable<Change> ChangesAfterAsync(
         ChangePosition position, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        Users?.Admit();
+        Admit();
         var reader = ChangeReader.After(_client, position);
         while (true)
         {
@@ -331,7 +331,7 @@ public sealed class TypedClient
     public async Task TickAsync(CancellationToken cancellationToken = default)
     {
         await CallerContext.LeaveAsync();
-        Users?.Admit();
+        Admit();
         await _submitter.SubmitAsync(Envelope.Tick, "a tick", Patience, withReceipt: false, cancellationToken);
     }
 
@@ -353,7 +353,7 @@ public sealed class TypedClient
 
     private async IAsyncEnumerable<CopyUpdate> CopyFromAsync(CopyPosition start, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        Users?.Admit();
+        Admit();
         var reader = new CopyReader(_client, start);
         while (true)
         {
@@ -435,13 +435,19 @@ public sealed class TypedClient
             new ReadWindow(ReadWindow.OwnQueries, ReadWindow.OwnQueries, runtime.Time, runtime)),
         ClientCapabilities.Of(_client).Runtime);
 
+    private void Admit()
+    {
+        if (_sender is not { IsCaller: true })
+            Users?.Admit();
+    }
+
     private byte[] BytesOf(object query) => [(byte)RequestKind.Query, .. Calls.Of(query, _client)];
 
     private async Task<T> ForUserAsync<TRequest, T>(
         TRequest request, Func<TRequest, Task<T>> send, CancellationToken cancellation, bool isNamed = false, bool isOwn = false)
         where TRequest : class
     {
-        Users?.Admit();
+        Admit();
         if (!UserRequests.MayHaveUser(request))
             return await send(request);
         var sender = _sender ?? (Users is null ? null : new Sender(Users.CurrentName(), IsCaller: true));

@@ -121,10 +121,16 @@ internal sealed class RequestFields
         return ProblemOfText(type, path, values[0]);
     }
 
-    private static string? ProblemOfText(Type type, string path, string? text) =>
-        (Nullable.GetUnderlyingType(type) ?? type) == typeof(DateTimeOffset) && !OffsetConverter.HasOffset(text)
-            ? $"The time in '{path}' needs its offset, as in 2027-01-31T12:00:00Z."
-            : null;
+    private static string? ProblemOfText(Type type, string path, string? text) => (Nullable.GetUnderlyingType(type) ?? type) switch
+    {
+        var time when time == typeof(DateTimeOffset) && !OffsetConverter.HasOffset(text) =>
+            $"The time in '{path}' needs its offset, as in 2027-01-31T12:00:00Z.",
+        // Parsing would skip a comma, so that 12,50 became 1250, and would combine the numbers of two names.
+        var plain when Type.GetTypeCode(plain) is >= TypeCode.SByte and <= TypeCode.Decimal && text?.Contains(',', AnyCase) == true
+            && !plain.IsDefined(typeof(FlagsAttribute), inherit: false) =>
+            $"The field '{path}' has a comma. A decimal number needs a point.",
+        _ => null,
+    };
 
     private string? ProblemOfElements(Type type, Type element, string path, int depth)
     {

@@ -58,7 +58,7 @@ public static class HotStuffWebExtensions
     {
         ArgumentNullException.ThrowIfNull(client);
         var users = client.Users ?? throw new InvalidOperationException("only a host's client can name a principal");
-        return client.ForUser(users.NameOf(user));
+        return new TypedClient(client, users, new Sender(users.NameOf(user), IsCaller: true));
     }
 
     /// <summary>

@@ -25,13 +25,15 @@ internal sealed class EndUsers(IServiceProvider services)
     private readonly Func<ClaimsPrincipal, string?>? _nameOf = services.GetService<UserNaming>()?.NameOf;
     private readonly bool _hasSchemes = services.GetService<IOptions<AuthenticationOptions>>()?.Value.Schemes.Any() == true;
     private readonly bool _isDevelopment = services.GetService<IHostEnvironment>()?.IsDevelopment() == true;
+    private readonly bool _hasFallback = services.GetService<IOptions<AuthorizationOptions>>()?.Value.FallbackPolicy is not null;
     private readonly KnownIssuers _issuers = new(() => services.GetService<ClientConfiguration>()?.Genesis);
     private readonly HashSet<string> _logged = new(StringComparer.Ordinal);
 
     /// <summary>Whether nobody has authenticated the caller, and nothing says that it may act as the member all the same.</summary>
+    /// <remarks>Where authorization decides, only the host's own code runs before it, such as a handler that looks up an API key.</remarks>
     public bool IsStranger(HostCaller caller) =>
-        !_isDevelopment && IsAnonymous(caller.User) && ApiToken.WasShown(caller.Http) != true
-        && caller.Http?.GetEndpoint()?.Metadata.Any(SaysWhoMayCall) != true
+        !_isDevelopment && !_hasFallback && IsAnonymous(caller.User) && ApiToken.WasShown(caller.Http) != true
+        && caller.Http?.GetEndpoint()?.Metadata.Any(one => one is IAuthorizeData || SaysWhoMayCall(one)) != true
         && caller.Method?.GetCustomAttributes(inherit: true).Any(SaysWhoMayCall) != true;
 
     public BadHttpRequestException RefuseStranger() => Refuse(

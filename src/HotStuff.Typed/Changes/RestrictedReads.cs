@@ -21,7 +21,7 @@ internal static class RestrictedReads
             types.Add(type);
         var methods = types.SelectMany(type => type.GetMethods(Declared)).ToList();
         if (methods.Exists(method => IsOfBase(method.GetBaseDefinition(), nameof(IServiceRules.WhyDenied)))
-            || declarations.OwnHandlersIn(TypedJson.Latest).Any(one => one.IsQuery && one.Request.IsAssignableTo(typeof(IUserRequest))))
+            || declarations.OwnHandlersIn(TypedJson.Latest).Any(one => one.IsQuery && HasUser(one.Request)))
         {
             return true;
         }
@@ -42,6 +42,8 @@ internal static class RestrictedReads
 
         return false;
     }
+
+    private static bool HasUser(Type query) => query.IsAssignableTo(typeof(IUserRequest)) || UserParts.TypesIn(query).Length > 0;
 
     private static bool NamesCaller(MethodBase method) =>
         IsOfBase(method, "get_Caller") || (method.Name == "get_User" && typeof(IUserRequest).IsAssignableFrom(method.DeclaringType));

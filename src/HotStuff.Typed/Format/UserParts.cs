@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -11,6 +12,8 @@ namespace HotStuff.Typed;
 internal static class UserParts
 {
     private static readonly ConcurrentDictionary<Type, Type[]> Nested = new();
+    private static readonly ConcurrentDictionary<Type, int> Since = new();
+    private static readonly PropertyInfo User = typeof(IUserRequest).GetProperty(nameof(IUserRequest.User))!;
 
     [ThreadStatic]
     private static Action<IUserRequest>? _visit;
@@ -28,6 +31,14 @@ internal static class UserParts
     public static string? Problem(Type request) => Array.Find(TypesIn(request), part => !IsWatched(part)) is { } hidden
         ? $"{hidden.Name} is an IUserRequest within {request.Name}, so it must be a plain record, without a [JsonConverter]"
         : null;
+
+    /// <summary>The version of the rules that has added the property.</summary>
+    public static int SinceOf(IUserRequest part) => Since.GetOrAdd(part.GetType(), static type => RecordTypes
+        .MembersOf(type, TypedJson.Latest).Where(member => member.AttributeProvider is MemberInfo { Name: nameof(IUserRequest.User) })
+        .Select(TypedJson.SinceOf).FirstOrDefault(1));
+
+    public static void SetUser(IUserRequest part, string? name) =>
+        User.SetValue(part, name, BindingFlags.DoNotWrapExceptions, binder: null, index: null, culture: null);
 
     public static void Watch(JsonTypeInfo type)
     {

@@ -24,8 +24,12 @@ internal sealed class HandlerRunner(
         try
         {
             var namesStranger = false;
-            var record = UserParts.Read(
-                Envelope.JsonOf(call), handler.JsonIn(state.JsonRules).Request, part => namesStranger |= state.IsStranger(part.User));
+            var record = UserParts.Read(Envelope.JsonOf(call), handler.JsonIn(state.JsonRules).Request, part =>
+            {
+                namesStranger |= state.IsStranger(part.User);
+                if (part.User is null && state.NameOfMember is { } member && UserParts.SinceOf(part) <= state.Version)
+                    UserParts.SetUser(part, member);
+            });
             var isKnown = record?.GetType() == handler.Request && !(record is IPartRequest ofPart && ofPart.Format > state.Clock.Format);
             return isKnown ? new ParsedRequest(handler, record!) { NamesStranger = namesStranger } : null;
         }

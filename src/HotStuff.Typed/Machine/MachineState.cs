@@ -79,6 +79,9 @@ internal sealed class MachineState
     /// <inheritdoc cref="QueryContext.UsersHaveMembers"/>
     public bool UsersHaveMembers { get; set; }
 
+    /// <summary>The user of a request that names none. With null, the members would all be the same user.</summary>
+    public string? NameOfMember => !UsersHaveMembers ? null : Caller is { IsObserver: true } ? Caller.Owner : Caller?.OwnerName;
+
     /// <summary>Whether the request is in a block.</summary>
     public bool IsOrdered { get; private set; }
 

@@ -13,8 +13,6 @@ internal static class UserRequests
     private static readonly Func<object, object> Copy = typeof(object)
         .GetMethod(nameof(MemberwiseClone), BindingFlags.Instance | BindingFlags.NonPublic)!.CreateDelegate<Func<object, object>>();
 
-    private static readonly PropertyInfo User = typeof(IUserRequest).GetProperty(nameof(IUserRequest.User))!;
-
     public static bool MayHaveUser(object request) => request is IUserRequest || UserParts.TypesIn(request.GetType()).Length > 0;
 
     /// <summary>Returns the request with the names that the rules see.</summary>
@@ -58,16 +56,11 @@ internal static class UserRequests
         var latest = 1;
         With(request, part =>
         {
-            latest = part.User is null ? latest : Math.Max(latest, SinceOf(part));
+            latest = part.User is null ? latest : Math.Max(latest, UserParts.SinceOf(part));
             return part.User;
         });
-        return latest > 1 ? With(request, part => SinceOf(part) == latest ? null : part.User) : null;
+        return latest > 1 ? With(request, part => UserParts.SinceOf(part) == latest ? null : part.User) : null;
     }
-
-    private static int SinceOf(IUserRequest part) => RecordTypes.MembersOf(part.GetType(), TypedJson.Latest)
-        .Where(member => member.AttributeProvider is MemberInfo { Name: nameof(IUserRequest.User) })
-        .Select(TypedJson.SinceOf)
-        .FirstOrDefault(1);
 
     /// <summary>Names a copy, because several users' requests may share the records.</summary>
     private static object With(object request, Func<IUserRequest, string?> nameOf)
@@ -94,7 +87,7 @@ internal static class UserRequests
         void Name(IUserRequest part)
         {
             if (nameOf(part) is var name && name != part.User)
-                User.SetValue(part, name, BindingFlags.DoNotWrapExceptions, binder: null, index: null, culture: null);
+                UserParts.SetUser(part, name);
         }
     }
 }

@@ -157,6 +157,8 @@ public sealed class TestOwnersTests : Cluster.Tests.ActorTests
 
         public int Apply(Forbidden forbidden) => 0;
 
+        protected override ChangeFilter? ChangeFilterFor(ClientGrant grant) => null;
+
         protected override string? WhyDenied(ClientGrant grant, object request) => request is Forbidden ? "nobody may" : null;
     }
 

@@ -124,7 +124,7 @@ public sealed class EndUserTests
         await Assert.ThrowsAsync<InvalidOperationException>(() => host.Client.SendAsync(new Sign("hello", "ann")));
         await Assert.ThrowsAsync<InvalidOperationException>(() => host.Client.QueryAsync(new Whoami()));
         Assert.Equal("1 developer/import", await host.Client.ForUser("import").SendAsync(shared));
-        Assert.Equal("2 ", await host.Client.ForUser(null).SendAsync(shared));
+        Assert.Equal("2 developer", await host.Client.ForUser(null).SendAsync(shared));
         Assert.Equal("by developer/ann", await host.Client.ForUser(new ClaimsPrincipal(new ClaimsIdentity([new("sub", "ann")], "test"))).ReadAsync(new Whoami()));
         Assert.Throws<BadHttpRequestException>(() => host.Client.ForUser(new ClaimsPrincipal()));
 
@@ -162,7 +162,7 @@ public sealed class EndUserTests
         Assert.Equal("1 developer/guest", await mixed.Client.ForUser("guest").SendAsync(new Sign("hello"), "a"));
         Assert.Equal("2 developer/guest", await mixed.SignAsync(token: null, "guest", "a"));
         Assert.Equal((Refused, Refused), (await mixed.SignAsync(token: null, "open"), await mixed.SignAsync(token: null, "forgotten", "a")));
-        Assert.Equal("1 ", await open.SignAsync(token: null, "LongPolling", "a"));
+        Assert.Equal("1 developer", await open.SignAsync(token: null, "LongPolling", "a"));
         Assert.Equal(Refused, await open.SignAsync(token: null, "LongPolling", "staff\nann\na"));
     }
 
@@ -204,6 +204,6 @@ public sealed class EndUserTests
 
         time.Advance(TimeSpan.FromHours(2));
         await Assert.ThrowsAnyAsync<Exception>(() => hub.InvokeAsync(nameof(GuestHub.SignAsync), new Sign("hello"), "b"));
-        Assert.Equal("2 ", await host.Client.ForUser(null).SendAsync(new Sign("hello")));
+        Assert.Equal("2 developer", await host.Client.ForUser(null).SendAsync(new Sign("hello")));
     }
 }

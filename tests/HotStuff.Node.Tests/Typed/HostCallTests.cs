@@ -1,4 +1,7 @@
 using System.Net;
+using System.Security.Claims;
+using HotStuff.Hosting;
+using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http.Connections;
@@ -23,6 +26,31 @@ public sealed class HostCallTests
         await using var host = await StartAsync();
 
         Assert.Equal("1 developer/developer/ann", await host.SignAsync(TokenOf("""{"iss":"staff","sub":"developer/ann"}""")));
+    }
+
+    [Fact]
+    public async Task A_principal_that_code_passes_on_is_not_the_user_whose_full_name_it_has_chosen()
+    {
+        await using var host = await StartAsync(map: app =>
+            app.MapPost("/for", (ClaimsPrincipal user, TypedClient book) => book.ForUser(user).SendAsync(new Sign("hello"))));
+
+        Assert.Equal("1 developer/developer/ann", await host.SignAsync(TokenOf("""{"iss":"staff","sub":"developer/ann"}"""), "for"));
+    }
+
+    [Theory]
+    [InlineData("route", true, false)]
+    [InlineData("authorized", false, false)]
+    [InlineData("route", false, true)]
+    public async Task Authentication_may_read_the_chain(string route, bool namesPrincipal, bool hasFallback)
+    {
+        await using var host = await StartAsync(
+            builder => builder.Services
+                .AddScoped<IClaimsTransformation>(services => new Roles(services.GetRequiredService<TypedClient>(), namesPrincipal))
+                .AddAuthorization(options => options.FallbackPolicy = hasFallback ? options.DefaultPolicy : null),
+            app => app.MapPost("/authorized", (Sign sign, TypedClient book) => book.SendAsync(sign)).RequireAuthorization());
+
+        Assert.Equal("1 developer/ann", await host.SignAsync(Ann, route));
+        Assert.Equal(Refused, await host.SignAsync(token: null, route));
     }
 
     [Theory]
@@ -143,6 +171,15 @@ public sealed class HostCallTests
         catch (InvalidOperationException)
         {
             return "no user";
+        }
+    }
+
+    private sealed class Roles(TypedClient book, bool namesPrincipal) : IClaimsTransformation
+    {
+        public async Task<ClaimsPrincipal> TransformAsync(ClaimsPrincipal principal)
+        {
+            await (namesPrincipal ? book.ForUser(principal) : book.ForUser(null)).ReadAsync(new Whoami());
+            return principal;
         }
     }
 

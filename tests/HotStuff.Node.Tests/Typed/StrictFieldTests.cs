@@ -25,6 +25,8 @@ public record struct Refund : ICommand
     public long Cents { get; set; }
 }
 
+public sealed record Offer(decimal Price, DayOfWeek Day) : ICommand;
+
 public sealed record Filter(string Item, long Cents);
 
 /// <summary>Requests in forms and query strings.</summary>
@@ -51,6 +53,21 @@ public sealed class StrictFieldTests
         Assert.Equal((200, "tea 100 2 10 True"), await PostAsync(host, route, $"{Valid}&note=a&__RequestVerificationToken=b"));
         foreach (var (right, wrong) in mistakes)
             Assert.Equal((right, wrong, 400), (right, wrong, (await PostAsync(host, route, Valid.Replace(right, wrong, StringComparison.Ordinal))).Status));
+    }
+
+    [Theory]
+    [InlineData("price=12.50&day=Monday", 200)]
+    [InlineData("price=12,50&day=Monday", 400)]
+    [InlineData("price=12.50&day=Monday,Tuesday", 400)]
+    public async Task A_comma_changes_no_number_and_combines_no_names(string fields, int status)
+    {
+        await using var host = await UsersHost.StartAsync(map: app =>
+        {
+            app.MapPost("/offer", ([FromForm] Offer offer) => $"{offer.Day}").DisableAntiforgery();
+            app.MapPost("/asked", ([AsParameters] Offer offer) => $"{offer.Day}");
+        });
+
+        Assert.Equal((status, status), ((await PostAsync(host, "offer", fields)).Status, (await PostAsync(host, "asked?", fields)).Status));
     }
 
     [Theory]

@@ -11,6 +11,8 @@ public sealed record Note(string Text, string? User = null) : ICommand<string>, 
 
 public sealed record Who(string? User = null) : IQuery<string>, IUserRequest;
 
+public sealed record Reminded : IQuery<string>;
+
 public readonly record struct Stamp(int Number, string? User = null) : IUserRequest;
 
 [JsonDerivedType(typeof(Signed), "signed")]
@@ -45,7 +47,9 @@ public sealed class Notes : TypedStateMachine
 
     public static string Apply(Growing growing) => $"{growing.Note.User},{growing.User},{growing.Late.User}";
 
-    public string Query(Who who) => who.User ?? _notes.GetValueOrDefault("reminded") ?? "";
+    public static string Query(Who who) => who.User ?? "";
+
+    public string Query(Reminded query) => _notes["reminded"];
 
     public string Apply(Note note) => _notes[note.Text] = note.User ?? "";
 
@@ -79,6 +83,14 @@ public sealed class UserNameTests
 
         var changes = As("beta").ChangesAsync().Where(change => change.Is<Note>(out _)).Take(2);
         Assert.Equal(["alpha/42", "beta/42"], await changes.Select(change => change.Is<Note>(out var note) ? note.User : null).ToListAsync());
+    }
+
+    [Fact]
+    public async Task Two_members_that_name_no_user_are_different_users_at_any_depth()
+    {
+        Assert.Equal("alpha", await As("alpha").ForUser(null).SendAsync(new Note("a")));
+        Assert.Equal("beta beta beta beta", await As("beta").SendAsync(Deep));
+        Assert.Equal("observer:alpha", await new TypedClient(_chain.AsObserver("alpha")).ReadAsync(new Who()));
     }
 
     [Fact]
@@ -119,7 +131,7 @@ public sealed class UserNameTests
         await As("alpha").SendAsync(new Remind("beta/bob"));
         _clock.Advance(TimeSpan.FromSeconds(1));
 
-        Assert.Equal("beta/bob", await As("alpha").ReadAsync(new Who()));
+        Assert.Equal("beta/bob", await As("alpha").ReadAsync(new Reminded()));
     }
 
     [Theory]

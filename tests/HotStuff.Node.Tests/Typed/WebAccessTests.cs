@@ -85,7 +85,7 @@ public sealed class WebAccessTests : IDisposable
         Assert.Equal([HttpStatusCode.OK], await StatusesAsync(host, token, "changes"));
         foreach (var way in (string[])["route", "guests", "open"])
             Assert.Equal((Refused, Refused), (await host.SignAsync(token: null, way), await host.SignAsync(token[..^1], way)));
-        Assert.Equal(("1 ", "2 "), (await host.SignAsync(token), await host.SignAsync(token, "LongPolling")));
+        Assert.Equal(("1 developer", "2 developer"), (await host.SignAsync(token), await host.SignAsync(token, "LongPolling")));
     }
 
     [Fact]

@@ -27,7 +27,8 @@ public sealed class RoundTripTests
         await using var app = new App(_link);
         var save = new SaveSnapshot(new("a", 1, DateTime.UnixEpoch), new byte[(64 << 20) - 100]);
 
-        Assert.InRange(await CountAsync<SaveSnapshotSuccess>(app.Snapshots, _ => save), 1, 20);
+        // The first use of an empty space takes one more, to look for the events of a renamed application.
+        Assert.InRange(await CountAsync<SaveSnapshotSuccess>(app.Snapshots, _ => save), 1, 20 + 1);
         Assert.InRange(await CountAsync<LoadSnapshotResult>(app.Snapshots, _ => new LoadSnapshot("a", SnapshotSelectionCriteria.Latest, 1)), 1, 20);
     }
 
