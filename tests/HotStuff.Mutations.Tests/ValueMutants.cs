@@ -98,10 +98,6 @@ internal static class ValueMutants
             "a missing value is not reported",
             new("Holding/Holding.cs", "Missing.Add(result);", "_ = result;"),
             "FalseBytes", "ValuesArrive", firstSeed: 1),
-        Of(
-            "a value is not reported while its transfer lasts",
-            new("Holding/Holding.cs", "EndsWithinAsync(SlowInterval,", "EndsWithinAsync(1000 * SlowInterval,"),
-            "slow false bytes", "ValuesArrive", firstSeed: 1),
     ];
 
     private static Mutant Of(string name, Change change, string faults, string finds, int firstSeed) =>

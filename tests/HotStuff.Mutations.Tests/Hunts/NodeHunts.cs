@@ -32,7 +32,6 @@ internal static class NodeHunts
         .Append(new("nodes: unmounted disks", () => Search("none", script: UnmountedDisks.RunAsync)))
         .Concat(Enum.GetValues<ValueFault>().Select(fault => OfValues($"{fault}", ValueScenario.Of(fault))))
         .Concat([OfValues("none", ValueScenario.Of(default)), OfValues("restore", ValueScenario.Of(default, LifeEvent.Disaster))])
-        .Append(OfValues("slow false bytes", ValueScenario.Of(ValueFault.SlowHolder | ValueFault.FalseBytes)))
         .Concat(Members).Append(new(MembershipMutants.Hunt, MembershipMutants.RunTests)).ToDictionary(StringComparer.Ordinal);
 
     private static KeyValuePair<string, Action> OfValues(string name, NodeSpec spec) => new($"values: {name}", () => Search(spec));

@@ -21,6 +21,51 @@ public sealed class SlowHolderTests
         Assert.InRange(network.Responses, 1, 4);
     }
 
+    [Fact]
+    public async Task A_value_is_reported_while_its_transfer_lasts_and_no_longer_once_it_has_arrived()
+    {
+        await using var world = new ValueWorld();
+        var (network, timers) = (new Stalling(), new ManualTime());
+        var (alpha, beta) = (await world.StartAsync("alpha"), await world.StartAsync("beta", network));
+        var value = await alpha.StoreAsync("bill", "beta");
+        await alpha.WorkAsync();
+        var holding = await beta.Holder.HoldingOfAsync(alpha.Id, CancellationToken.None);
+        world.Time.Timers = timers;
+
+        var fetch = holding.FetchAsync([value.Id], isDamaged: false, CancellationToken.None);
+        await Eventually.Holds(() =>
+        {
+            timers.Advance(TimeSpan.FromSeconds(15));
+            return beta.Problems.Contains("its transfer is slow", StringComparison.Ordinal);
+        });
+
+        world.Time.Timers = TimeProvider.System;
+        network.End.SetResult();
+        await fetch.Soon();
+        await beta.WorkAsync();
+        Assert.Equal(("bill", ""), (await beta.OpenAsync(value), beta.Problems));
+    }
+
+    /// <summary>Stands for a holder that sends just enough to meet each deadline.</summary>
+    private sealed class Stalling : IValueNetwork
+    {
+        private readonly MemoryNetwork _inner = new();
+
+        public TaskCompletionSource End { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public string Fingerprint => _inner.Fingerprint;
+
+        public Task<Contact> ListenAsync(ValueServer server, CancellationToken cancellation) => _inner.ListenAsync(server, cancellation);
+
+        public async Task<Stream> FetchAsync(Source holder, FetchRequest request, CancellationToken cancellation)
+        {
+            await End.Task;
+            return await _inner.FetchAsync(holder, request, CancellationToken.None);
+        }
+
+        public ValueTask DisposeAsync() => _inner.DisposeAsync();
+    }
+
     /// <summary>Each response of delta takes ten seconds, and breaks after 70 kB. Alpha restarts during the first.</summary>
     private sealed class SlowDelta(ValueWorld world, string delta) : IValueNetwork
     {

@@ -158,6 +158,11 @@ internal sealed class ShiftedTime : TimeProvider
 {
     public TimeSpan Shift { get; set; }
 
+    public TimeProvider Timers { get; set; } = System;
+
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+        Timers.CreateTimer(callback, state, dueTime, period);
+
     public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Shift;
 
     public override long GetTimestamp() => base.GetTimestamp() + (long)(Shift.TotalSeconds * TimestampFrequency);
