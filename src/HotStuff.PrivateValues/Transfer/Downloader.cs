@@ -22,7 +22,7 @@ internal sealed class Downloader(Holder holder)
         Holding holding, List<ValueRow> rows, ImmutableArray<Peer> members, CancellationToken cancellation)
     {
         var (sources, readAt) = (Sources(), holder.Time.GetTimestamp());
-        var (failed, reasons) = (new HashSet<Source>(), new OrderedDictionary<Source, string>());
+        var (failed, reasons) = (new Dictionary<Source, long>(), new OrderedDictionary<Source, string>());
         for (var source = Next(SpeedOf); source is not null && rows.Count > 0;)
         {
             var (asked, isListed) = (source, IsListed(source));
@@ -37,9 +37,9 @@ internal sealed class Downloader(Holder holder)
                 reasons[source] = $"{source.Name} {problem}";
             // Only progress brings failed hosts back, so the loop ends.
             if (transfer.HasProgressed)
-                failed.RemoveWhere(IsForgotten);
+                failed = failed.Where(one => !HasRested(one.Key)).ToDictionary();
             else
-                failed.Add(source);
+                failed[source] = holder.Time.GetTimestamp();
             if (transfer.HasProgressed && rows.Count > 0 && holder.Time.GetElapsedTime(readAt) >= ContactAge)
             {
                 members = (await holding.ReadAsync([], cancellation)).Members;
@@ -58,11 +58,14 @@ internal sealed class Downloader(Holder holder)
 
         bool IsListed(Source one) => rows.Exists(row => row.IsAt(one.Id));
 
-        IEnumerable<Source> Candidates() => sources.Where(one => IsListed(one) && (!failed.Contains(one) || IsForgotten(one)));
+        // By this fetch's own failure, because other fetches also change the speeds.
+        bool HasRested(Source one) => !failed.TryGetValue(one, out var at) || holder.Time.GetElapsedTime(at) > Memory;
+
+        IEnumerable<Source> Candidates() => sources.Where(one => IsListed(one) && HasRested(one));
 
         // After a restore, the only copy may be at a member that the chain does not list.
-        Source? Next(Func<Source, double> speed) => sources.Where(IsListed).Except(failed).MaxBy(speed)
-            ?? sources.Except(failed).FirstOrDefault(one => Hope(one) > 0);
+        Source? Next(Func<Source, double> speed) => sources.Where(IsListed).Except(failed.Keys).MaxBy(speed)
+            ?? sources.Except(failed.Keys).FirstOrDefault(one => Hope(one) > 0);
     }
 
     private double SpeedOf(Source source) =>
