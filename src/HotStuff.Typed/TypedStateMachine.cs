@@ -304,7 +304,7 @@ public abstract class TypedStateMachine
     protected virtual IReadOnlyList<TableMigration> MigrationsTo(int version) => [];
 
     /// <summary>On chains with authorities, returns a reason to deny a request that the grant's rights and scope would allow.</summary>
-    /// <remarks>Before typed format 6, an override also lets all scopes in that <see cref="ScopeAllows"/> does not deny.</remarks>
+    /// <remarks>Before typed format 6, an override also admits every scope, unless <see cref="ScopeAllows"/> denies it.</remarks>
     /// <param name="grant">The client's grant.</param>
     /// <param name="request">A command, a query, <see cref="ReadChanges"/>, or <c>UsePrivateValues</c>. Tables may be read.</param>
     protected virtual string? WhyDenied(ClientGrant grant, object request) =>

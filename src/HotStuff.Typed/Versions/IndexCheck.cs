@@ -6,7 +6,7 @@ namespace HotStuff.Typed;
 /// </summary>
 internal sealed class IndexCheck(Declarations declarations, MachineState state)
 {
-    // At each end of a table, and of an index. That takes some tens of milliseconds.
+    // At each end of a table, and of an index.
     private const int Operations = 5000;
 
     /// <summary>Describes the first index that differs; null if there is none.</summary>
