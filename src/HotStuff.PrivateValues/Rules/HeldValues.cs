@@ -19,8 +19,8 @@ internal sealed class HeldValues(MachineState state, ValueLedger ledger) : IRule
 {
     private const int ListedBytes = Ids.MemberBytes + Ids.Bytes;
 
-    private readonly OrderedDictionary<(string Sender, Guid Id), ValueRow> _changed = [];
-    private readonly HashSet<(string Sender, Guid Id)> _admitted = [];
+    private readonly OrderedDictionary<Name, ValueRow> _changed = [];
+    private readonly HashSet<Name> _admitted = [];
 
     public void Begin()
     {
@@ -39,31 +39,30 @@ internal sealed class HeldValues(MachineState state, ValueLedger ledger) : IRule
             // A sender that has passed a value on cannot tell it from another with the same request identifier.
             var row = Refusals.RequireOwn(value, state.Caller, one => Find(one) is { } own && own.IsFor(one.Sender) ? own : null);
             Save(row.Stage == Stage.Untracked ? row.Released(Stage.Untracked) : row);
-            _admitted.Add((value.Sender, value.Id));
+            _admitted.Add(Name.Of(value));
         }
     }
 
     public ValueRow? Find(PrivateValue value)
     {
         state.Budget.Spend();
-        return Find((value.Sender, value.Id)) is { } row && Convert.ToHexStringLower(row.Commitment) == value.Commitment ? row : null;
+        return Find(Name.Of(value)) is { } row && Convert.ToHexStringLower(row.Commitment) == value.Commitment ? row : null;
     }
 
-    public void Save(ValueRow row) => _changed[(row.Sender, row.Id)] = row;
+    public void Save(ValueRow row) => _changed[Name.Of(row)] = row;
 
     /// <summary>Each row has a list of its values, so the counts do not depend on how a later version reads the row.</summary>
     public void Track(ReadOnlySpan<byte> row, IReadOnlyList<object> held)
     {
         var key = LedgerKeys.HeldBy(row);
         var before = (state.Tables.Find(key) ?? []).Chunk(ListedBytes)
-            .Select(one => (Sender: Convert.ToHexStringLower(one, 0, Ids.MemberBytes), Id: Ids.Read(one.AsSpan(Ids.MemberBytes))))
-            .ToList();
+            .Select(one => new Name(Convert.ToHexStringLower(one, 0, Ids.MemberBytes), Ids.Read(one.AsSpan(Ids.MemberBytes)))).ToList();
         var (listed, values) = (before.ToHashSet(), held.Cast<PrivateValue>());
         // Only its sender releases a value. The rules may have read another's from a text, which nobody has checked.
-        var added = values.Where(value => !listed.Contains((value.Sender, value.Id))).Select(Find).OfType<ValueRow>()
+        var added = values.Where(value => !listed.Contains(Name.Of(value))).Select(Find).OfType<ValueRow>()
             .Where(value => value.Stage != Stage.Untracked && (value.Stage != Stage.Registered || value.Sender == state.Caller?.Owner))
-            .DistinctBy(value => (value.Sender, value.Id)).ToList();
-        listed.ExceptWith(values.Select(value => (value.Sender, value.Id)));
+            .DistinctBy(Name.Of).ToList();
+        listed.ExceptWith(values.Select(Name.Of));
         if (added.Count == 0 && listed.Count == 0)
             return;
 
@@ -72,7 +71,7 @@ internal sealed class HeldValues(MachineState state, ValueLedger ledger) : IRule
             Save(value with { Rows = value.Rows - 1 });
         foreach (var value in added)
             Save(value.Released(Stage.Stored) with { Rows = value.Rows + 1 });
-        var after = before.Except(listed).Concat(added.Select(value => (value.Sender, value.Id))).ToList();
+        var after = before.Except(listed).Concat(added.Select(Name.Of)).ToList();
         if (after.Count == 0)
             state.Tables.Delete(key);
         else
@@ -81,16 +80,12 @@ internal sealed class HeldValues(MachineState state, ValueLedger ledger) : IRule
 
     public void Complete()
     {
-        foreach (var (name, row) in _changed)
-        {
-            if (row is not { Stage: Stage.Registered, IsErased: false } || !_admitted.Contains(name))
-                ledger.Save(row);
-            else if (row.EraseAt != ValueRow.Never)
-                ledger.Save(row.Released(Stage.Released));
-            else
-                throw Refusals.Invalid($"no row holds the value {row.Id}: store it in a table, or share it with a time of erasure");
-        }
-
+        if (_changed.Count == 0)
+            return;
+        ledger.Queues.Batch(_changed.Values, row => ledger.Save(
+            row is not { Stage: Stage.Registered, IsErased: false } || !_admitted.Contains(Name.Of(row)) ? row
+            : row.EraseAt != ValueRow.Never ? row.Released(Stage.Released)
+            : throw Refusals.Invalid($"no row holds the value {row.Id}: store it in a table, or share it with a time of erasure")));
         foreach (var (reader, sender) in _changed.Values.SelectMany(NewReadersOf).Distinct())
         {
             // Others may use a second share, so that a sender cannot block their grants by filling the first.
@@ -105,7 +100,7 @@ internal sealed class HeldValues(MachineState state, ValueLedger ledger) : IRule
         .Where(index => Place.Of(row, index).IsCounted && !Place.Of(row.Origin, index).IsCounted)
         .Select(index => (row.Holders[index].Member, row.Sender));
 
-    private static byte[] Encode(List<(string Sender, Guid Id)> values)
+    private static byte[] Encode(List<Name> values)
     {
         var bytes = new byte[values.Count * ListedBytes];
         foreach (var (index, (sender, id)) in values.Index())
@@ -117,5 +112,20 @@ internal sealed class HeldValues(MachineState state, ValueLedger ledger) : IRule
         return bytes;
     }
 
-    private ValueRow? Find((string Sender, Guid Id) name) => _changed.GetValueOrDefault(name) ?? ledger.Find(name.Sender, name.Id);
+    private ValueRow? Find(Name name) => _changed.GetValueOrDefault(name) ?? ledger.Find(name.Sender, name.Id);
+
+    private readonly record struct Name(string Sender, Guid Id)
+    {
+        public static Name Of(PrivateValue value) => new(value.Sender, value.Id);
+
+        public static Name Of(ValueRow row) => new(row.Sender, row.Id);
+
+        // A sender chooses its ids, and could give them all the same Guid.GetHashCode.
+        public override int GetHashCode()
+        {
+            var hash = default(HashCode);
+            hash.AddBytes(Ids.BytesOf(Id));
+            return hash.ToHashCode();
+        }
+    }
 }

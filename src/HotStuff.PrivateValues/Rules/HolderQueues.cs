@@ -31,7 +31,27 @@ internal readonly record struct Place(Work? Queue, long Due, bool IsCounted)
 /// <summary>Each holder's account and queues for each sender. A queue has one entry for each pack, with a bit for each value.</summary>
 internal sealed class HolderQueues(CommandStore entries)
 {
-    public Account AccountOf(string holder, string sender) => Read(entries.Find(LedgerKeys.Account(holder, sender)));
+    private readonly OrderedDictionary<(string Holder, string Sender), Moves> _unwritten = [];
+    private bool _isBatch;
+
+    public Account AccountOf(string holder, string sender) =>
+        _unwritten.GetValueOrDefault((holder, sender))?.Account ?? Read(entries.Find(LedgerKeys.Account(holder, sender)));
+
+    /// <summary>Runs an action for each item, and writes the accounts and packs once, at the end. The action may not list a queue.</summary>
+    public void Batch<T>(IEnumerable<T> items, Action<T> action)
+    {
+        _isBatch = true;
+        try
+        {
+            foreach (var item in items)
+                action(item);
+        }
+        finally
+        {
+            _isBatch = false;
+            WriteMoves();
+        }
+    }
 
     public IEnumerable<(string Sender, Account Account)> AccountsOf(string holder) =>
         entries.Scan(LedgerKeys.Account(holder), KeyValueCommand.EndOf(LedgerKeys.Account(holder)))
@@ -48,7 +68,7 @@ internal sealed class HolderQueues(CommandStore entries)
     public int TakeDue(string holder, string sender, long now, Action<Guid> take)
     {
         var due = DueFrom(holder, sender, until: now + 1).SelectMany(IdsIn).Take(ValueRules.MaxIds).ToList();
-        due.ForEach(take);
+        Batch(due, take);
         var next = DueFrom(holder, sender, ValueRow.Never).Select(entry => new CanonicalReader(entry.Key.AsSpan(^(8 + Ids.Bytes))).Int64())
             .FirstOrDefault(ValueRow.Never);
         if (AccountOf(holder, sender) is var account && account.Due != next)
@@ -58,22 +78,26 @@ internal sealed class HolderQueues(CommandStore entries)
 
     public void Move(string holder, ValueRow row, Place from, Place to)
     {
-        var (values, bytes, queued, due) = AccountOf(holder, row.Sender);
+        if (!_unwritten.TryGetValue((holder, row.Sender), out var moves))
+            _unwritten[(holder, row.Sender)] = moves = new Moves { Account = AccountOf(holder, row.Sender) };
+        var (values, bytes, queued, due) = moves.Account;
         foreach (var (place, added) in (ReadOnlySpan<(Place, int)>)[(from, -1), (to, 1)])
         {
             if (place.Queue is { } queue)
             {
-                Toggle(LedgerKeys.Queue(holder, row.Sender, queue), row.Id);
+                moves.Toggle(queue, ValueRow.Never, row.Id);
                 queued[(int)queue] += added;
             }
 
             if (place.Due != ValueRow.Never && from.Due != to.Due)
-                Toggle(LedgerKeys.Due(holder, row.Sender, place.Due), row.Id);
+                moves.Toggle(queue: null, place.Due, row.Id);
             if (place.IsCounted)
                 (values, bytes) = (values + added, bytes + (added * row.Length));
         }
 
-        Write(holder, row.Sender, new Account(values, bytes, queued, Math.Min(due, to.Due)));
+        moves.Account = new Account(values, bytes, queued, Math.Min(due, to.Due));
+        if (!_isBatch)
+            WriteMoves();
     }
 
     private static IEnumerable<Guid> IdsIn(KeyValuePair<byte[], byte[]> entry) => Enumerable.Range(0, Ids.PerPack)
@@ -104,15 +128,40 @@ internal sealed class HolderQueues(CommandStore entries)
         entries.Put(LedgerKeys.Account(holder, sender), writer.Written);
     }
 
-    /// <summary>Adds an id to a queue, or removes it.</summary>
-    private void Toggle(byte[] queue, Guid id)
+    private void WriteMoves()
     {
-        byte[] key = [.. queue, .. Ids.BytesOf(Ids.PackOf(id))];
-        var (bits, index) = (entries.Find(key) ?? new byte[Ids.PerPack / 8], Ids.IndexOf(id));
-        bits[index / 8] ^= (byte)(1 << (index % 8));
-        if (bits.AsSpan().ContainsAnyExcept((byte)0))
-            entries.Put(key, bits);
-        else
-            entries.Delete(key);
+        var all = _unwritten.ToList();
+        _unwritten.Clear();
+        foreach (var ((holder, sender), moves) in all)
+        {
+            Write(holder, sender, moves.Account);
+            foreach (var ((queue, due, pack), bits) in moves.Toggled)
+            {
+                var prefix = queue is { } work ? LedgerKeys.Queue(holder, sender, work) : LedgerKeys.Due(holder, sender, due);
+                byte[] key = [.. prefix, .. Ids.BytesOf(pack)];
+                foreach (var (index, stored) in (entries.Find(key) ?? []).Index())
+                    bits[index] ^= stored;
+                if (bits.AsSpan().ContainsAnyExcept((byte)0))
+                    entries.Put(key, bits);
+                else
+                    entries.Delete(key);
+            }
+        }
+    }
+
+    private sealed class Moves
+    {
+        public required Account Account { get; set; }
+
+        /// <summary>The ids that enter or leave a queue, or the list of a due time.</summary>
+        public SortedDictionary<(Work? Queue, long Due, Guid Pack), byte[]> Toggled { get; } = [];
+
+        public void Toggle(Work? queue, long due, Guid id)
+        {
+            var (key, index) = ((queue, due, Ids.PackOf(id)), Ids.IndexOf(id));
+            if (!Toggled.TryGetValue(key, out var bits))
+                Toggled[key] = bits = new byte[Ids.PerPack / 8];
+            bits[index / 8] ^= (byte)(1 << (index % 8));
+        }
     }
 }

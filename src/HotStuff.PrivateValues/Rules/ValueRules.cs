@@ -24,7 +24,9 @@ internal sealed class ValueRules(MachineState state, PrivateValueTable table)
             [.. register.Readers.SelectMany(IdsOf).Where(id => id != sender).Distinct().Order(StringComparer.Ordinal)];
         if (readers.Length > MaxReaders)
             throw Refusals.Invalid($"a value may have {MaxReaders} readers");
-        return new Registration(readers, [.. register.Values.Select(value => TryAdd(sender, readers, value)).OfType<Rejection>()]);
+        var outcomes = new List<Rejection?>();
+        Ledger.Queues.Batch(register.Values, value => outcomes.Add(TryAdd(sender, readers, value)));
+        return new Registration(readers, [.. outcomes.OfType<Rejection>()]);
     }
 
     public void Apply(AcknowledgePrivateValues acknowledge) => Change(acknowledge.Sender, acknowledge.Ids, (row, self) =>
@@ -110,11 +112,11 @@ internal sealed class ValueRules(MachineState state, PrivateValueTable table)
     private void Change(string sender, ImmutableArray<Guid> ids, Func<ValueRow, string, ValueRow?> change)
     {
         var caller = Check(sender, ids.Length, MaxIds);
-        foreach (var id in ids)
+        Ledger.Queues.Batch(ids, id =>
         {
             if (Ledger.Find(sender, id) is { } row && change(row, caller) is { } changed)
                 Ledger.Save(changed);
-        }
+        });
     }
 
     private Rejection? TryAdd(string sender, ImmutableArray<string> readers, NewValue value)
