@@ -2,8 +2,10 @@ namespace HotStuff.PrivateValues.Tests;
 
 public sealed class SlowHolderTests
 {
-    [Fact]
-    public async Task A_reader_leaves_a_slow_holder_for_one_that_has_restarted_meanwhile()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_reader_leaves_a_slow_holder_for_one_that_has_restarted_or_delivered_another_value_meanwhile(bool restarts)
     {
         await using var world = new ValueWorld();
         var (alpha, delta) = (await world.StartAsync("alpha"), await world.StartAsync("delta"));
@@ -12,7 +14,11 @@ public sealed class SlowHolderTests
         var value = await alpha.StoreAsync("bill", "beta,delta", length: 1_000_000);
         await alpha.WorkAsync();
         await delta.WorkAsync();
-        await world.StopAsync("alpha");
+        if (restarts)
+            await world.StopAsync("alpha");
+        network.Meanwhile = async () => await (restarts
+            ? (await world.StartAsync("alpha")).WorkAsync()
+            : beta.OpenAsync(await alpha.StoreAsync("note", "beta")));
 
         await beta.WorkAsync();
 
@@ -66,12 +72,15 @@ public sealed class SlowHolderTests
         public ValueTask DisposeAsync() => _inner.DisposeAsync();
     }
 
-    /// <summary>Each response of delta takes ten seconds, and breaks after 70 kB. Alpha restarts during the first.</summary>
+    /// <summary>Each response of delta takes ten seconds, and breaks after 70 kB. Until the first, alpha is unreachable.</summary>
     private sealed class SlowDelta(ValueWorld world, string delta) : IValueNetwork
     {
         private readonly MemoryNetwork _inner = new();
 
         public int Responses { get; private set; }
+
+        /// <summary>Runs during the first response.</summary>
+        public Func<Task> Meanwhile { get; set; } = () => Task.CompletedTask;
 
         public string Fingerprint => _inner.Fingerprint;
 
@@ -79,11 +88,13 @@ public sealed class SlowHolderTests
 
         public async Task<Stream> FetchAsync(Source holder, FetchRequest request, CancellationToken cancellation)
         {
+            if (holder.Id != delta && Responses == 0)
+                throw new TransferException("is unreachable");
             var response = await _inner.FetchAsync(holder, request, cancellation);
             if (holder.Id != delta)
                 return response;
             if (Responses++ == 0)
-                await (await world.StartAsync("alpha")).WorkAsync();
+                await Meanwhile();
             world.Time.Shift += TimeSpan.FromSeconds(10);
             response.SetLength(Math.Min(response.Length, 70_000));
             return response;
