@@ -32,7 +32,7 @@ internal sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyLi
     /// The highest height that f+1 validators report as executed, so faulty ones cannot inflate it. If fewer answered, the lowest report.
     /// </summary>
     public Height Height => Replicas.OfType<NodeStatus>().Select(replica => replica.Executed).OrderDescending()
-        .Take(Configuration.Committee.OneHonest).LastOrDefault(Height.Genesis);
+        .Take(Configuration.Committee.MinWitnesses).LastOrDefault(Height.Genesis);
 
     /// <summary>Where the replicas are that have moved since their epoch was drafted.</summary>
     internal AddressResolver? Addresses { get; init; }
@@ -52,8 +52,10 @@ internal sealed record ChainStatus(EpochConfiguration Configuration, IReadOnlyLi
     /// <summary>Why <see cref="Configuration"/> must not be treated as the current epoch, in one line; otherwise null.</summary>
     internal string? WhyOutdated { get; init; }
 
-    /// <summary>Whether f+1 validators are in the epoch of <see cref="Configuration"/>, with the same history.</summary>
-    internal bool IsWitnessed { get; init; }
+    /// <summary>How many validators are in the epoch of <see cref="Configuration"/>, with the same history.</summary>
+    internal int Witnesses { get; init; }
+
+    internal bool IsWitnessed => Witnesses >= Configuration.Committee.MinWitnesses;
 
     /// <inheritdoc cref="SlowReplicas.IsQuorumAbsent"/>
     internal bool IsQuorumAbsent { get; init; }

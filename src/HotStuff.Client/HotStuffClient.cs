@@ -177,7 +177,7 @@ public sealed class HotStuffClient : IHotStuffClient
             {
                 Epochs = connection.Epochs,
                 Addresses = connection.Addresses,
-                IsWitnessed = WitnessedEpochs.WitnessesOf(replicas, connection.Epochs) >= replicas.Committee.OneHonest,
+                Witnesses = WitnessedEpochs.WitnessesOf(replicas, connection.Epochs),
                 IsQuorumAbsent = SlowReplicas.IsQuorumAbsent(replicas),
                 LinkFailures = replicas.All.Where(link => !link.IsUp).ToDictionary(link => link.Replica, link => link.LastFailure),
                 InOtherHistory =

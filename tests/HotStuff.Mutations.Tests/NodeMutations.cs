@@ -111,7 +111,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
         new(
             "one replica's claim decides the chain's height",
             "src/HotStuff.Client/ChainStatus.cs",
-            ".Take(Configuration.Committee.OneHonest).LastOrDefault(Height.Genesis)",
+            ".Take(Configuration.Committee.MinWitnesses).LastOrDefault(Height.Genesis)",
             ".FirstOrDefault(Height.Genesis)",
             ["nodes: liars,reconfigure"],
             ["Recovers"]),

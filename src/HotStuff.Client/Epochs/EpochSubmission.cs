@@ -104,7 +104,7 @@ internal sealed class EpochSubmission(IEpochReplicas replicas, NextEpoch next)
             .OrderByDescending(same => same.Count())
             .ToList();
         return reasons.Count == 0 ? "no replica answers"
-            : reasons[0].Count() >= committee.OneHonest ? reasons[0].Key
+            : reasons[0].Count() >= committee.MinWitnesses ? reasons[0].Key
             : string.Join("; ", reasons.Select(same => $"according to {string.Join(", ", same)}: \"{same.Key}\""));
 
         static string Shown(string text) => string.Concat(text.Take(MaxReasonLength).Select(c => c is < ' ' or > '~' or '"' ? '?' : c));

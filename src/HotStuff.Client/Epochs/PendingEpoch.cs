@@ -13,7 +13,7 @@ internal sealed record PendingEpoch(NextEpoch Next, IReadOnlyList<ReplicaId> Rep
         .. status.Replicas.OfType<NodeStatus>()
             .Where(replica => replica.PendingEpoch is { Length: <= NextEpoch.MaxFileBytes })
             .GroupBy(replica => replica.PendingEpoch!, replica => replica.Replica, StringComparer.Ordinal)
-            .Where(same => same.Count() >= status.Configuration.Committee.OneHonest)
+            .Where(same => same.Count() >= status.Configuration.Committee.MinWitnesses)
             .Select(same => Read(same.Key) is { } next && next.MayFollow(status.Configuration) ? new PendingEpoch(next, [.. same]) : null)
             .OfType<PendingEpoch>()
             .OrderByDescending(pending => pending.ReportedBy.Count),

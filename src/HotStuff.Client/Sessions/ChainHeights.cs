@@ -22,7 +22,7 @@ internal sealed class ChainHeights(Committee committee)
                 Span<long> ascending = stackalloc long[_reported.Length];
                 _reported.CopyTo(ascending);
                 ascending.Sort();
-                return new Height(Math.Max(_start, ascending[^_committee.OneHonest]));
+                return new Height(Math.Max(_start, ascending[^_committee.MinWitnesses]));
             }
         }
     }

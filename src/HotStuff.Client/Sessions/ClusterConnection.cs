@@ -72,7 +72,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         : _witnessed.Advice(Links.Latest));
 
     /// <summary>Null while f+1 validators are connected.</summary>
-    public string? WhyTooFewReplicas => (Links.Up, Links.Current.Committee.OneHonest) is var (up, needed) && up < needed
+    public string? WhyTooFewReplicas => (Links.Up, Links.Current.Committee.MinWitnesses) is var (up, needed) && up < needed
         ? Failures.NoQuorum(up, needed, Links.Problems, Advice).Message
         : null;
 
@@ -95,7 +95,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
         }
         catch (TimeoutException)
         {
-            throw Failures.NoQuorum(Links.Up, Links.Current.Committee.OneHonest, Links.Problems, Advice);
+            throw Failures.NoQuorum(Links.Up, Links.Current.Committee.MinWitnesses, Links.Problems, Advice);
         }
 
         if (HelloSession is not null)
@@ -142,8 +142,8 @@ internal sealed class ClusterConnection : IAsyncDisposable
             return _epochTracker.Dispute ?? $"epoch {epoch.Epoch.Number} ended during the request: try again";
         var ahead = epoch.All.Union(Links.Kept).Where(link => link.ClaimedEpoch > epoch.Epoch)
             .Where(link => !_epochTracker.Unbegun.Any(salvage => link.Claim.IsIn(salvage.Latest.Epoch, salvage))).ToList();
-        var isOutdated = epoch.All.Count(ahead.Contains) >= epoch.Committee.OneHonest
-            || (ahead.Count > 0 && epoch.All.Except(ahead).Count(link => link.IsUp) < epoch.Committee.OneHonest);
+        var isOutdated = epoch.All.Count(ahead.Contains) >= epoch.Committee.MinWitnesses
+            || (ahead.Count > 0 && epoch.All.Except(ahead).Count(link => link.IsUp) < epoch.Committee.MinWitnesses);
         return isOutdated
             ? $"replicas report a later epoch than epoch {epoch.Epoch.Number} "
                 + $"({string.Join(", ", ahead.Select(link => $"{link.Replica}: {link.ClaimedEpoch.Number}"))}), "
@@ -289,7 +289,7 @@ internal sealed class ClusterConnection : IAsyncDisposable
             return;
         var current = Links.Current;
         var entered = WitnessedEpochs.WitnessesOf(current, Epochs);
-        if (entered >= current.Committee.OneHonest && _enough.TrySetResult())
+        if (entered >= current.Committee.MinWitnesses && _enough.TrySetResult())
             _epochTracker.NoteConnected();
         if (entered >= current.Committee.Quorum)
             _quorum.TrySetResult();
@@ -320,6 +320,6 @@ internal sealed class ClusterConnection : IAsyncDisposable
     {
         var current = Links.Current;
         var refusals = current.All.Select(link => link.Refusal).Where(refusal => refusal?.Reason == reason).ToArray();
-        return refusals.Length >= current.Committee.OneHonest ? refusals[0]!.Text : null;
+        return refusals.Length >= current.Committee.MinWitnesses ? refusals[0]!.Text : null;
     }
 }

@@ -44,7 +44,7 @@ internal sealed class CommandPipeline : IDisposable
         _links = links;
         _limits = new BatchLimits(options, links.Current);
         _sender = new BatchSender(options, links, ticks);
-        _window = new CommandWindow(options.MaxOutstanding, Committee.OneHonest)
+        _window = new CommandWindow(options.MaxOutstanding, Committee.MinWitnesses)
         {
             MaxSpan = links.Current.Configuration.Limits.ClientWindow,
             Replicas = Committee.Size,
@@ -332,7 +332,7 @@ internal sealed class CommandPipeline : IDisposable
             _links.Enter(next);
             _epochLeft.TrySetResult();
             _epochLeft = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            _window.Enter(next.Committee.OneHonest);
+            _window.Enter(next.Committee.MinWitnesses);
             _window.MaxSpan = next.Configuration.Limits.ClientWindow;
             _window.Replicas = next.Committee.Size;
             _window.RollBackTo(next.Start);
@@ -566,7 +566,7 @@ internal sealed class CommandPipeline : IDisposable
     private void CountRejection(OutstandingBatch batch, int position, Deliveries deliveries)
     {
         batch.RefusedBy.Add(position);
-        if (batch.RefusedBy.Count < Committee.OneHonest)
+        if (batch.RefusedBy.Count < Committee.MinWitnesses)
             return;
 
         _window.Fail(batch, ClientFailure.SessionExpired, isFinal: true, deliveries);

@@ -8,7 +8,7 @@ internal static class Denials
 {
     /// <summary>Returns the failure once f+1 reasons are equal, or once a quorum shows that honest replicas differ.</summary>
     public static HotStuffClientException? FailureOf(List<QueryReply> denials, Committee committee) =>
-        denials.Find(one => denials.Count(other => other.Result == one.Result) >= committee.OneHonest) is { } agreed
+        denials.Find(one => denials.Count(other => other.Result == one.Result) >= committee.MinWitnesses) is { } agreed
             ? Failures.Denied(agreed.Result.Span)
             : denials.Count >= committee.Quorum ? Failures.Denied("the replicas give different reasons"u8) : null;
 }

@@ -17,7 +17,7 @@ internal sealed class EarlyReplies
     public void Add(ReplicaLink link, Replies replies, Committee committee)
     {
         var bytes = _bytes.GetValueOrDefault(link) + replies.CalculateSize();
-        if (bytes > MaxBytes / committee.OneHonest)
+        if (bytes > MaxBytes / committee.MinWitnesses)
             return;
         _replies.Add((link, replies));
         _bytes[link] = bytes;

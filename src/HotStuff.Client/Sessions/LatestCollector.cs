@@ -31,16 +31,16 @@ internal sealed class LatestCollector(EpochLinks replicas, ByteString digest) : 
         same.Add(new QueryResult(reply.Result.Memory, WireValues.Height(reply.Height)));
         same.Sort((a, b) => b.Height.CompareTo(a.Height));
         if (_groups.Find(IsLatest) is { } latest)
-            Completion.TrySetResult(latest[Replicas.Committee.MaxFaulty]);
+            Completion.TrySetResult(latest[Replicas.Committee.MinWitnesses - 1]);
     }
 
     private bool IsLatest(List<QueryResult> same)
     {
         var committee = Replicas.Committee;
-        if (same.Count < committee.OneHonest)
+        if (same.Count < committee.MinWitnesses)
             return false;
         // An honest replica has given the result at this height or above.
-        var reached = same[committee.MaxFaulty].Height;
+        var reached = same[committee.MinWitnesses - 1].Height;
         // One must also have given it at this height or below. Later queries ask for this height, and must not see an older result.
         if (same[^committee.OneHonest].Height > reached)
             return false;

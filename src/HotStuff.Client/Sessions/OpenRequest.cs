@@ -89,7 +89,7 @@ internal abstract class OpenRequest(EpochLinks replicas)
     {
         lock (Gate)
         {
-            for (var position = 0; position < _askedOn.Length && _answered.Count >= replicas.Committee.OneHonest; position++)
+            for (var position = 0; position < _askedOn.Length && _answered.Count >= replicas.Committee.MinWitnesses; position++)
             {
                 if (Owes(position))
                     replicas.All[position].Silence.NoteOverdue();

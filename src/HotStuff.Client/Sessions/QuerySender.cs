@@ -142,7 +142,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
         var start = _time.GetTimestamp();
         using var open = Open(request.Id, collector);
         Ask(collector, FrameType.StatusRequest, request, shortlist: null);
-        while (!await WaitAsync(collector.WhenAnswered(replicas.Committee.OneHonest), options.ResendAfter, CancellationToken.None))
+        while (!await WaitAsync(collector.WhenAnswered(replicas.Committee.MinWitnesses), options.ResendAfter, CancellationToken.None))
         {
             if (replicas != links.Current || !replicas.AreTransferring() || _time.GetElapsedTime(start) >= options.OverallTimeout)
                 return;
@@ -310,7 +310,7 @@ internal sealed class QuerySender(ClientOptions options, LinkPool links)
 
     private HotStuffClientException Unanswered(Func<int, string> problem)
     {
-        var (up, needed) = (links.Up, links.Current.Committee.OneHonest);
+        var (up, needed) = (links.Up, links.Current.Committee.MinWitnesses);
         return up < needed
             ? Failures.NoQuorum(up, needed, links.Problems)
             : new HotStuffClientException(ClientFailure.TimedOut, problem(needed));

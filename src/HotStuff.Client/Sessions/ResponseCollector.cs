@@ -72,7 +72,7 @@ internal sealed class QueryCollector(EpochLinks replicas, Height atLeast) : Quer
         var isUsable = reply.Outcome == QueryReply.Types.Outcome.Failed || WireValues.Height(reply.Height) >= atLeast;
         _replies[position] = isUsable ? reply : null;
         var alike = _replies.OfType<QueryReply>().Where(other => other.Outcome == reply.Outcome).ToList();
-        var needed = Replicas.Committee.OneHonest;
+        var needed = Replicas.Committee.MinWitnesses;
         switch (reply.Outcome)
         {
             case QueryReply.Types.Outcome.Failed when alike.Count >= needed:
@@ -105,7 +105,7 @@ internal sealed class ProofCollector(EpochLinks replicas, ReadOnlyMemory<byte> k
     public bool IsProven()
     {
         lock (Gate)
-            return _proofs.DistinctBy(one => one.Proof.Signatures[0].Replica).Count() >= Replicas.Committee.OneHonest;
+            return _proofs.DistinctBy(one => one.Proof.Signatures[0].Replica).Count() >= Replicas.Committee.MinWitnesses;
     }
 
     protected override void Count(int position, QueryReply reply)
@@ -146,7 +146,7 @@ internal sealed class ProofCollector(EpochLinks replicas, ReadOnlyMemory<byte> k
             return;
         _proofs.Add((statement, proof));
         same.Add((statement, proof));
-        if (same.Count < Replicas.Committee.OneHonest)
+        if (same.Count < Replicas.Committee.MinWitnesses)
             return;
         var signatures = same.Select(one => one.Proof.Signatures[0]).OrderBy(signed => signed.Replica);
         Completion.TrySetResult(proof with { Signatures = [.. signatures] });

@@ -163,7 +163,7 @@ internal sealed class SessionLifecycle(
                 stated++;
             }
 
-            return stated >= replicas.Committee.OneHonest;
+            return stated >= replicas.Committee.MinWitnesses;
         }
     }
 

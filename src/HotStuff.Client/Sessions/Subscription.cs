@@ -117,7 +117,7 @@ internal sealed class Subscription(EpochLinks replicas, Subscribe request, Clien
     }
 
     private bool IsAgreed(PushedPage? page) =>
-        page?.After == _after && _offered.Count(pages => page.Equals(pages.First)) >= replicas.Committee.OneHonest;
+        page?.After == _after && _offered.Count(pages => page.Equals(pages.First)) >= replicas.Committee.MinWitnesses;
 
     private sealed class PageQueue
     {

@@ -64,9 +64,9 @@ internal sealed class WitnessedEpochs
     public string? Advice(EpochLinks latest)
     {
         var chain = _chain;
-        if (latest.Epoch != chain.Latest.Epoch || WitnessesOf(latest, chain) >= latest.Committee.OneHonest)
+        if (latest.Epoch != chain.Latest.Epoch || WitnessesOf(latest, chain) >= latest.Committee.MinWitnesses)
             return null;
-        if (latest.All.Count(link => link.Claim.ForkWith(chain) < Listed) >= latest.Committee.OneHonest)
+        if (latest.All.Count(link => link.Claim.ForkWith(chain) < Listed) >= latest.Committee.MinWitnesses)
             return $"the replicas have another history than the genesis file: {Genesis.AskForRecentFile}";
         return _memory is null || latest.Epoch <= Listed
             ? null

@@ -60,7 +60,8 @@ internal sealed class PeerDiscovery
         {
             var options = new ClientOptions { Genesis = genesis, Tls = settings.Tls };
             var status = await HotStuffClient.AskStatusAsync(options, includeDigest: false, LookAheadBound, cancellation: cancellation);
-            return status.IsWitnessed ? status.Epochs!.UpTo(status.Configuration.Epoch) : null;
+            // One of two validators has only one peer to ask.
+            return status.Witnesses >= status.Configuration.Committee.OneHonest ? status.Epochs!.UpTo(status.Configuration.Epoch) : null;
         }
         catch (HotStuffClientException)
         {

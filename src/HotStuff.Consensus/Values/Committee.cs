@@ -73,6 +73,12 @@ internal sealed record Committee
     /// <summary>f+1, enough to include an honest replica.</summary>
     public int OneHonest => MaxFaulty + 1;
 
+    /// <summary>
+    /// The equal answers that convince a client, which other comments call f+1. They are two even if f is 0, because a liar may hide
+    /// the later, larger epochs. That costs no commit: if f is 0, a commit needs all validators.
+    /// </summary>
+    public int MinWitnesses => Math.Max(OneHonest, Math.Min(2, Size));
+
     /// <summary>All validators, in order.</summary>
     public IEnumerable<ReplicaId> Validators => _validators.IsEmpty ? Enumerable.Range(0, Size).Select(i => new ReplicaId(i)) : _validators;
 

@@ -57,13 +57,8 @@ internal sealed record ClientChoice(Committee Committee, IReadOnlyList<HistoryCl
     }
 
     /// <summary>Whether f+1 validators are in the latest of these epochs. Only then is it remembered, or followed as a salvage.</summary>
-    /// <remarks>A cancelled salvage may list so few validators that its f is 0, so the f of the epoch before counts too.</remarks>
-    public bool IsWitnessed(EpochChain verified)
-    {
-        var before = verified.Latest.Salvage is null ? Committee : verified.Find(verified.End!.Statement.Epoch)!.Committee;
-        return Claims.Count(claim => claim.IsIn(verified.Latest.Epoch, verified))
-            >= Math.Clamp(before.OneHonest, Committee.OneHonest, Committee.Size);
-    }
+    public bool IsWitnessed(EpochChain verified) =>
+        Claims.Count(claim => claim.IsIn(verified.Latest.Epoch, verified)) >= Committee.MinWitnesses;
 
     /// <summary>The last epoch to keep if a quorum denies the later ones; otherwise null.</summary>
     public Epoch? LastUndenied(EpochChain verified)
@@ -83,14 +78,14 @@ internal sealed record ClientChoice(Committee Committee, IReadOnlyList<HistoryCl
         // Keys that the later epochs have retired must not delay the client.
         var (proven, latest) = (end.Longest, end.Longest.Latest.Validators);
         var against = Claims.Count(claim => Contradicts(claim) && latest.Any(claim.IsOf));
-        var isUndisputed = end.IsSalvage ? end.Witnesses >= Committee.OneHonest && against < Committee.OneHonest : against == 0;
+        var isUndisputed = end.IsSalvage ? end.Witnesses >= Committee.MinWitnesses && against < Committee.OneHonest : against == 0;
         if (isUndisputed || end.Witnesses >= Committee.Quorum)
             return null;
         if (!hasHeardAll)
             return Hesitation.Comparing;
         // A connected client waits for the witnesses of a salvage, unless they have left or moved.
         var awaitsWitnesses = end.IsSalvage && IsConnected && Claims.Count(claim => latest.Contains(claim.Validator)) >= Committee.Quorum;
-        return against >= Committee.OneHonest || awaitsWitnesses ? Hesitation.None : null;
+        return against >= (end.IsSalvage ? Committee.OneHonest : Committee.MinWitnesses) || awaitsWitnesses ? Hesitation.None : null;
 
         bool Contradicts(HistoryClaim claim) =>
             claim.ForkWith(proven) <= end.Epoch || (claim.Epoch <= end.Epoch && end.IsSalvage && claim.IsUp);
@@ -98,10 +93,11 @@ internal sealed record ClientChoice(Committee Committee, IReadOnlyList<HistoryCl
 
     private Hesitation? WhyNotPrefer(End best, End other, bool isRestore)
     {
+        var isOtherWeak = other.Witnesses < Committee.OneHonest;
         if (IsConnected)
-            return !isRestore || (best.Witnesses >= Committee.OneHonest && other.Witnesses < Committee.OneHonest) ? null : Hesitation.None;
+            return !isRestore || (best.Witnesses >= Committee.MinWitnesses && isOtherWeak) ? null : Hesitation.None;
         return isRestore && best.Witnesses >= Committee.Quorum ? null
-            : isRestore && other.Witnesses < Committee.OneHonest ? Hesitation.Comparing
+            : isRestore && isOtherWeak ? Hesitation.Comparing
             : Hesitation.Conflict;
     }
 

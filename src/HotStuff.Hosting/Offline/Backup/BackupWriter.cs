@@ -233,7 +233,7 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
     /// <summary>Nothing signs a checksum, so it takes f+1 replicas, or the only source, and no other f+1 that contradict them.</summary>
     private async Task CopyChecksumsAsync(BackupSources sources, Height first, Height last)
     {
-        var needed = From is null ? Epochs.Latest.Committee.OneHonest : 1;
+        var needed = From is null ? Epochs.Latest.Committee.MinWitnesses : 1;
         foreach (var numbers in ChecksumPage.NumbersOf(first, last).Chunk(Window))
         {
             var requests = Array.ConvertAll(numbers, number => Request(Kind.Checksums, default, number * ChecksumPage.Slots));

@@ -197,7 +197,7 @@ internal sealed class GatewayEndpoints(IHotStuffClient client, Func<EpochConfigu
     }
 
     private void Confirm(HttpContext context) =>
-        context.Response.Headers["X-HotStuff-Replies"] = present().Committee.OneHonest.ToString(CultureInfo.InvariantCulture);
+        context.Response.Headers["X-HotStuff-Replies"] = present().Committee.MinWitnesses.ToString(CultureInfo.InvariantCulture);
 
     private async Task<IResult> AnswerAsync(string? sinceEpoch, Func<Epoch, Task<IResult>> answer)
     {

@@ -193,7 +193,7 @@ public sealed class EpochSubmissionTests
         _replicas.Status = new(epochs.Latest, [entered, entered, entered, null]) { Epochs = epochs };
 
         var waiting = new EpochSubmission(_replicas, Plain).WaitAsync(Eventually.Deadline, default);
-        _replicas.Status = _replicas.Status with { IsWitnessed = true };
+        _replicas.Status = _replicas.Status with { Witnesses = 2 };
 
         Assert.True(await waiting is { Stage: EpochStage.Begun, Status.IsWitnessed: true });
     }
