@@ -29,12 +29,13 @@ function proveOrThrow(receipt, genesis) {
 
 /** @type {typeof declared.verify} */
 export const verify = (receipt, genesis) => {
-  const { command, result, machine, proof } = proveOrThrow(receipt, genesis);
+  const { command, result, member, machine, proof } = proveOrThrow(receipt, genesis);
   const typed = command !== undefined && (machine ?? 'typed') === 'typed' ? readTyped(command, result) : undefined;
   if (typed === undefined)
     throw new ReceiptError('NOT_TYPED', 'the file is valid, but is no receipt of a typed service: the command hotstuff-verify prints it');
   const { name, requestId, failure } = typed;
-  const proven = { name, request: parseExactly(typed.request), requestId, height: proof.height, epoch: proof.epoch };
+  const { height, epoch, time = null } = proof;
+  const proven = { name, request: parseExactly(typed.request), requestId, member, time, height, epoch };
   if (failure === undefined)
     return { ...proven, result: parseExactly(typed.result) };
   // A caller that reads only the request must not take a refused payment for a payment.

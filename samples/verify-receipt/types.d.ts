@@ -9,6 +9,10 @@ export interface ProvenRequest<Request = unknown> {
   request: Request;
   /** A command's id in hexadecimal digits; null for a query. Receipts with the same id may show one execution. */
   requestId: string | null;
+  /** The member whose client has sent the request; null without a `time`, or on a chain without authorities. */
+  member: { id: string; name: string } | null;
+  /** The block's time, such as `2030-12-31T23:59:59.000Z`; null if the request ran before typed format 6. */
+  time: string | null;
   /** The block that has the request. */
   height: number;
   /** The epoch of the replicas that have signed. */
@@ -39,7 +43,7 @@ export class ReceiptError extends Error {
 }
 
 /**
- * Verifies a receipt of a typed service offline, and returns the request and the result that f+1 replicas have signed.
+ * Verifies a receipt of a typed service offline, and returns the request and the result that the replicas have signed.
  * The type arguments are not checked at run time.
  *
  * @param receipt A receipt, or a web API's response `{"answer":…,"receipt":…}`, whose unsigned `answer` is ignored.

@@ -35,13 +35,14 @@ try {
   const [file, genesis, given] = process.argv.slice(2);
   check(genesis !== undefined, 'the arguments are the receipt, the genesis file, and optionally kv, typed or other');
   check([undefined, 'kv', 'typed', 'other'].includes(given), 'the state machine must be kv, typed or other');
-  const { command, result, key, value, named, machine, proof } = prove(readFileSync(file), readFileSync(genesis));
+  const { command, result, member, key, value, named, machine, proof } = prove(readFileSync(file), readFileSync(genesis));
   check(named === undefined || [undefined, 'other', machine].includes(given), `the chain's state machine is ${named}`);
   if (command === undefined) {
     console.log(`proven: key ${key} had ${value === undefined ? 'no value' : `the value ${value}`} at height ${proof.height}`);
   } else {
     console.log(`proven: command ${proof.command} was executed at height ${proof.height} with result ${proof.result}`);
-    describe(command, result, given ?? machine).forEach(([what, line]) => console.log(`  ${what.padEnd(11)}${line}`));
+    const origin = [['time', proof.time], ['member', member && `${member.name} (${member.id})`]].filter(([, line]) => line);
+    [...origin, ...describe(command, result, given ?? machine)].forEach(([what, line]) => console.log(`  ${what.padEnd(11)}${line}`));
   }
 } catch (error) {
   console.error(`not proven: ${error.message}`);

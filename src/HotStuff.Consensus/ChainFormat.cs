@@ -29,6 +29,9 @@ internal readonly struct ChainFormat(bool signedCommands, bool batchDigests, int
     /// <summary>Every replica can prove single commands of a batch, so that a command with a receipt needs no batch of its own.</summary>
     public bool HasReceiptTrees => signedCommands && typedFormat >= 3;
 
+    /// <summary>A receipt needs a quorum, names the member and the time, and outlives its epoch's keys.</summary>
+    public bool HasLastingReceipts => signedCommands && typedFormat >= 6;
+
     /// <summary>Blocks carry a timestamp.</summary>
     public bool HasBlockTime => signedCommands;
 

@@ -1,34 +1,42 @@
 // Checks receipts and proofs of values. docs/internals/cryptography.md, "Receipts" and "Proofs of values", describes what is signed.
 import { check, hex, int, sha256, tag, varint } from './bytes.mjs';
-import { chainIdOf, historyOf, requireInHistory, requireSigners } from './epochs.mjs';
-import { receiptShape, signedValueShape, valueShape } from './shapes.mjs';
+import { chainIdOf, historyOf, isLasting, requireInHistory, requireSigners } from './epochs.mjs';
+import { describe, isObject, oneLine, readGenesis, readProof } from './shapes.mjs';
 
 const maxBytes = 64 * 1024 * 1024;
+const zeros = Buffer.alloc(32);
 
-// The root of a Merkle tree as in RFC 6962, from the leaf of a key and a digest.
+// The root of a Merkle tree as in RFC 6962, from the leaf of a key and a digest. A path that does not fit gives zeros,
+// which no honest replica signs.
 function rootOver(key, value, position, count, path) {
   let hash = sha256(Buffer.of(0), varint(key.length), key, value);
-  check(position < count, 'there are fewer entries');
   for (let at = position, width = count; width > 1; at >>= 1, width = Math.ceil(width / 2)) {
     if ((at ^ 1) >= width)
       continue; // A node without a sibling moves up unchanged.
-    check(path.length > 0, 'a path is too short');
+    if (path.length === 0)
+      return zeros;
     hash = sha256(Buffer.of(1), ...at % 2 === 0 ? [hash, path.shift()] : [path.shift(), hash]);
   }
-  check(path.length === 0, 'a path is too long');
-  return hash;
+  return position < count && path.length === 0 ? hash : zeros;
 }
 
 function checkCommand(chain, epoch, proof) {
+  check(epoch.clients !== undefined, 'this chain has unsigned commands, so its replicas issue no receipts');
+  check(proof.time === undefined || isLasting(epoch, proof), `the replicas of epoch ${proof.epoch} sign no times`);
   const [command, result] = [hex(proof.command), hex(proof.result)];
   const receipt = sha256(int(proof.sequence, 8), int(1, 4), int(proof.height, 8), sha256(varint(command.length), command),
     Buffer.of(0), varint(result.length), result);
   const { batch } = proof;
   const own = path => batch === undefined ? receipt
     : sha256(int(batch.count, 4), rootOver(hex(batch.salt), receipt, batch.position, batch.count, (path ?? batch.path).map(hex)));
-  requireSigners(epoch, proof, ({ replica, before, after, path }) => [tag('hotstuff/reply/2'), chain, int(proof.epoch, 8), int(replica, 4),
-    hex(proof.client), sha256(...before.map(hex), own(path), ...after.map(hex))]);
-  return { command, result };
+  const id = proof.member === undefined ? zeros : hex(proof.member);
+  requireSigners(epoch, proof, ({ replica, before, after, path, view }) => [
+    tag('hotstuff/reply/2'), chain, int(proof.epoch, 8), int(replica, 4), hex(proof.client),
+    sha256(hex(before.join('')), own(path), hex(after.join(''))),
+    ...proof.time === undefined ? [] : [int(Date.parse(proof.time), 8), id, int(view, 8)],
+  ]);
+  const name = epoch.owners?.find(owner => owner.id === proof.member)?.name ?? proof.member;
+  return { command, result, member: id.equals(zeros) ? null : { id: proof.member, name } };
 }
 
 // The key's entry must hash to the signed Merkle root. If the key has no value, its neighbouring entries prove that.
@@ -66,46 +74,51 @@ function checkSignedValue(chain, epoch, proof) {
 // In valid JSON, each colon outside a string follows a key.
 const countKeys = json => json.replace(/\\./g, '').replace(/"[^"]*"|[^":]+/g, '').length;
 
+// "hotstuff verify" rejects 1.0 and 1e0 where a whole number belongs, so these keep their text.
+const keepInexact = (_, value, context) =>
+  typeof value === 'number' && !(Number.isSafeInteger(value) && /^-?\d+$/.test(context.source)) ? JSON.rawJSON(context.source) : value;
+
 // Windows tools may write UTF-16. The decoder removes a byte order mark.
-function objectOf(given, name) {
-  const isBytes = given instanceof Uint8Array || given instanceof ArrayBuffer;
-  const content = isBytes ? new Uint8Array(given) : given;
-  const isText = isBytes || typeof given === 'string';
-  check(!isText || content.length <= maxBytes, `${name} has more than 64 MiB`);
-  let value = given;
+function parse(content) {
+  check(content.length <= maxBytes, 'the file has more than 64 MiB');
   let text;
+  let value;
   try {
-    const encoding = isBytes && { 0xff: 'utf-16le', 0xfe: 'utf-16be' }[content[0]] || 'utf-8';
-    if (isText) {
-      text = isBytes ? new TextDecoder(encoding, { fatal: true }).decode(content) : content.replace(/^\ufeff/, '');
-      value = JSON.parse(text);
-    }
+    text = typeof content === 'string' ? content.replace(/^\ufeff/, '')
+      : new TextDecoder({ 0xff: 'utf-16le', 0xfe: 'utf-16be' }[content[0]] ?? 'utf-8', { fatal: true }).decode(content);
+    value = JSON.parse(text);
   } catch (cause) {
-    throw new Error(`${name} is not JSON: pass its content, not its path`, { cause });
+    const isPath = typeof content === 'string' && /^[^{]+$/.test(content);
+    throw new Error(`the file is not JSON: ${isPath ? 'pass its content, not its path' : oneLine(cause.message)}`, { cause });
   }
-  check(value !== null && typeof value === 'object', `${name} is not a JSON object`);
   // JSON.parse keeps the last value of a duplicate key. Another reader may keep the first, which nobody has signed.
-  check(!isText || countKeys(text) === countKeys(JSON.stringify(value)), `${name} has a duplicate key`);
-  check(typeof value.then !== 'function' && typeof value.json !== 'function', `${name} has not been read: await its content first`);
-  return value;
+  check(countKeys(text) === countKeys(JSON.stringify(value)), 'the file is not JSON: it has a duplicate key');
+  return JSON.parse(text, keepInexact);
+}
+
+function read(given, name, shape) {
+  try {
+    const value = typeof given === 'string' ? parse(given)
+      : given instanceof Uint8Array || given instanceof ArrayBuffer ? parse(new Uint8Array(given)) : given;
+    check(isObject(value), `the file holds ${describe(value)}; allowed: one JSON object`);
+    check(typeof value.then !== 'function' && typeof value.json !== 'function', 'it has not been read: await its content first');
+    return shape(value);
+  } catch (cause) {
+    throw new Error(`${name}: ${cause.message}`, { cause });
+  }
 }
 
 // Throws unless the file is valid. Returns the command and its result, or the key and its value, and the kind of the state machine.
 export function prove(file, genesisFile) {
-  const [given, genesis] = [objectOf(file, 'the receipt'), objectOf(genesisFile, 'the genesis file')];
-  // Nobody has signed the rest of a web API's response.
-  const proof = given.receipt ?? given.Receipt ?? given;
-  check(proof.version === 1 && ['command', 'value'].includes(proof.proves), 'the file is neither a receipt nor a proof of version 1');
-  check(Array.isArray(genesis.validators), 'the genesis file lists no validators');
-  const [checkProof, checkShape] = proof.proves === 'command' ? [checkCommand, receiptShape]
-    : proof.entries === undefined ? [checkSignedValue, signedValueShape] : [checkValue, valueShape];
-  checkShape(proof, 'the file');
+  const [proof, genesis] = [read(file, 'the receipt', readProof), read(genesisFile, 'the genesis file', readGenesis)];
   const chain = chainIdOf(genesis);
-  check(proof.chainId === chain.toString('hex'), 'it belongs to a different chain than the genesis file');
+  check(proof.chainId === chain.toString('hex'),
+    `it belongs to chain ${proof.chainId.slice(0, 8)}, but the genesis file is for chain ${chain.toString('hex', 0, 4)}`);
   const history = historyOf(chain, genesis, proof);
+  const checkProof = proof.proves === 'command' ? checkCommand : proof.entries === undefined ? checkSignedValue : checkValue;
   const content = checkProof(chain, history.epochs[proof.epoch], proof);
   requireInHistory(history, proof);
   const named = history.epochs.at(-1).stateMachine;
   const machine = [undefined, 'kv', 'events', 'stored', 'other'].includes(named) ? named : 'typed';
-  return { command: undefined, result: undefined, key: undefined, value: undefined, ...content, named, machine, proof };
+  return { command: undefined, result: undefined, member: null, key: undefined, value: undefined, ...content, named, machine, proof };
 }

@@ -49,12 +49,14 @@ internal static class ProofChecks
     }
 
     /// <summary>Checks that f+1 replicas signed, so that at least one signer is honest, and that the history agrees.</summary>
+    /// <remarks>With the signers' <paramref name="settled"/> views, a quorum must have signed, whose keys may be retired.</remarks>
     /// <returns>A one-line problem, or empty. <paramref name="signed"/> names the signed fields for that message.</returns>
     public static string SignersProblem(
         EpochChain known,
         (Epoch Epoch, Height Height) at,
         IReadOnlyList<(ReplicaId Replica, byte[] Statement, Signature Signature)> signatures,
-        string signed)
+        string signed,
+        IEnumerable<View>? settled = null)
     {
         var epoch = known.Find(at.Epoch)!;
         var seen = new HashSet<ReplicaId>();
@@ -68,9 +70,10 @@ internal static class ProofChecks
                 return $"{replica} did not sign this: the {signed} differs from what it signed, or the signature is damaged";
         }
 
-        return seen.Count >= epoch.Committee.OneHonest
-            ? known.History.WhyNotAttested(at.Epoch, at.Height, seen) ?? ""
-            : $"{seen.Count} replicas signed; {epoch.Committee.OneHonest} are needed, so that one of them is honest";
+        var needed = settled is null ? epoch.Committee.OneHonest : epoch.Committee.Quorum;
+        return seen.Count < needed ? $"{seen.Count} replicas signed; {needed} are needed"
+            : settled is null ? known.History.WhyNotAttested(at.Epoch, at.Height, seen) ?? ""
+            : known.History.WhyNotKept(at.Epoch, at.Height, settled) ?? "";
     }
 
     private static string Describe(Epoch epoch, IReadOnlyList<Handover> handovers) =>

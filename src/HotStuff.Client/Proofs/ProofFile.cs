@@ -37,7 +37,9 @@ internal static class ProofFile
 
     /// <summary>Also accepts a web API's response with a receipt. Nobody has signed the rest of that response.</summary>
     public static JsonFields Parse(string file, ReadOnlyMemory<byte> content) =>
-        JsonFields.Parse(file, content, FileKind.Proof) is var all && all.HasObject("receipt") ? all.Object("receipt") : all;
+        JsonFields.Parse(file, content, FileKind.Proof) is var all && Array.Find(["receipt", "Receipt"], all.HasObject) is { } key
+            ? all.Object(key)
+            : all;
 
     public static string Hex(ReadOnlyMemory<byte> bytes) => Convert.ToHexStringLower(bytes.Span);
 

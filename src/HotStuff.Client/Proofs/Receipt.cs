@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Collections.Immutable;
+using System.Globalization;
 using System.Text.Json.Nodes;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
@@ -9,7 +10,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Client;
 
 /// <summary>
-/// Signatures of f+1 replicas over a command, its height and its result, verifiable offline with the genesis file. The content is
+/// A quorum's signatures over a command, its member, height, time and result, verifiable offline with the genesis file. The content is
 /// untrusted, so only <see cref="Verify"/> exposes it.
 /// </summary>
 public sealed class Receipt
@@ -46,25 +47,27 @@ public sealed class Receipt
         ArgumentNullException.ThrowIfNull(genesis);
         if (ProofChecks.FindEpochs(genesis, Content.Chain, Content.Epoch, Content.Handovers, out problem) is not { } epochs)
             return null;
-        if (!genesis.Limits.Format.HasReceipts)
-        {
-            problem = "this chain has unsigned commands, so its replicas issue no receipts";
-            return null;
-        }
-
-        problem = ProofChecks.SignersProblem(
-            epochs,
-            (Content.Epoch, Content.Height),
-            [.. Content.Signatures.Select(signature => (signature.Replica, Content.StatementOf(signature), signature.Signature))],
-            "command, result, height, client, number or epoch");
-        return problem.Length == 0 ? new ProvenCommand(this) : null;
+        // The epoch decides how many must sign. If the file did, a forger would choose f+1.
+        var epoch = epochs.Find(Content.Epoch)!;
+        var format = epoch.Limits.Format;
+        problem = !format.HasReceipts ? "this chain has unsigned commands, so its replicas issue no receipts"
+            : !format.HasLastingReceipts && Content.Origin is not null ? $"the replicas of epoch {Content.Epoch.Number} sign no times"
+            : ProofChecks.SignersProblem(
+                epochs,
+                (Content.Epoch, Content.Height),
+                [.. Content.Signatures.Select(signature => (signature.Replica, Content.StatementOf(signature), signature.Signature))],
+                "command, result, member, time, height, client, number or epoch",
+                format.HasLastingReceipts ? Content.Signatures.Select(one => Content.Origin is null ? Origin.MaxView : one.Settled) : null);
+        return problem.Length == 0 ? new ProvenCommand(epoch, this) : null;
     }
 }
 
-/// <summary>A command execution signed by f+1 replicas. Only the client and <see cref="Receipt.Verify"/> create one.</summary>
+/// <summary>A command execution that the replicas have signed. Only the client and <see cref="Receipt.Verify"/> create one.</summary>
 public sealed class ProvenCommand
 {
-    internal ProvenCommand(Receipt receipt) => Receipt = receipt;
+    internal ProvenCommand(EpochConfiguration epoch, Receipt receipt) => (SignedIn, Receipt) = (epoch, receipt);
+
+    internal EpochConfiguration SignedIn { get; }
 
     /// <summary>The proof for third parties.</summary>
     public Receipt Receipt { get; }
@@ -78,6 +81,14 @@ public sealed class ProvenCommand
     /// <summary>The height of the block that ordered the command.</summary>
     public Height Height => Receipt.Content.Height;
 
+    /// <summary>The time of that block; null if the command ran before typed format 6.</summary>
+    public DateTimeOffset? Time => Receipt.Content.Origin?.Time;
+
+    /// <summary>The member whose client submitted the command; null without a <see cref="Time"/>, or without authorities.</summary>
+    public ChainOwner? Member => Receipt.Content.Origin?.Member is { } member && member != default && member.ToString() is var id
+        ? new ChainOwner(id, SignedIn.Limits.Owners.Of(id)?.Name ?? id)
+        : null;
+
     /// <summary>The signers' epoch: the block's, or a later one if the client asked late.</summary>
     public Epoch Epoch => Receipt.Content.Epoch;
 
@@ -87,7 +98,7 @@ public sealed class ProvenCommand
     /// <summary>The sequence number in that session, from 1.</summary>
     public long Sequence => Receipt.Content.Sequence;
 
-    /// <summary>At least f+1 signers, in ascending order.</summary>
+    /// <summary>The signers in ascending order: a quorum, or f+1 in an epoch before typed format 6.</summary>
     public IReadOnlyList<ReplicaId> Signers => [.. Receipt.Content.Signatures.Select(signature => signature.Replica).Order()];
 }
 
@@ -102,7 +113,8 @@ internal sealed record ReceiptContent(
     ReadOnlyMemory<byte> Result,
     ImmutableArray<ReceiptSignature> Signatures,
     ImmutableArray<Handover> Handovers,
-    LeafPlace? Place = null)
+    LeafPlace? Place = null,
+    Origin? Origin = null)
 {
     private Digest? _own;
 
@@ -113,7 +125,8 @@ internal sealed record ReceiptContent(
         // A path that does not fit gives zeros, which no honest replica signs.
         var batch = Place is null ? _own.Value : ReceiptTree.DigestOver(_own.Value, Place, signature.Path).GetValueOrDefault();
         var list = ReceiptDigests.OfList([.. signature.Before, batch, .. signature.After]);
-        return SignedBytes.Reply(Chain, Epoch, signature.Replica, Client, list);
+        var reply = SignedBytes.Reply(Chain, Epoch, signature.Replica, Client, list);
+        return Origin?.Extend(reply, signature.Settled) ?? reply;
     }
 }
 
@@ -126,6 +139,9 @@ internal sealed record ReceiptSignature(
 {
     /// <summary>The path in the signer's <see cref="ReceiptTree"/>. Trees differ if a signer forgot or falsified another result.</summary>
     public ImmutableArray<Digest> Path { get; init; } = [];
+
+    /// <summary>The signer's <see cref="BatchResults.Settled"/>, if the receipt has an <see cref="Origin"/>.</summary>
+    public View Settled { get; init; }
 }
 
 /// <summary>The file of a <see cref="Receipt"/> (docs/internals/cryptography.md, "Receipts").</summary>
@@ -133,11 +149,20 @@ internal static class ReceiptFile
 {
     public const string Proves = "command";
 
+    public const string TimeFormat = "yyyy-MM-dd'T'HH:mm:ss.fff'Z'";
+
     private const int MaxPath = 31;
 
     public static JsonObject Encode(ReceiptContent receipt)
     {
         var json = ProofFile.Begin(Proves, receipt.Chain, receipt.Epoch, receipt.Height);
+        if (receipt.Origin is { } origin)
+        {
+            json["time"] = origin.Time.ToString(TimeFormat, CultureInfo.InvariantCulture);
+            if (origin.Member != default)
+                json["member"] = origin.Member.ToString();
+        }
+
         json["client"] = receipt.Client.ToHex();
         json["sequence"] = receipt.Sequence;
         json["command"] = ProofFile.Hex(receipt.Command);
@@ -154,7 +179,7 @@ internal static class ReceiptFile
             };
         }
 
-        json["signatures"] = new JsonArray([.. receipt.Signatures.Select(signature => Encode(signature, path))]);
+        json["signatures"] = new JsonArray([.. receipt.Signatures.Select(signature => Encode(signature, path, receipt.Origin))]);
         return ProofFile.End(json, receipt.Handovers);
     }
 
@@ -163,6 +188,7 @@ internal static class ReceiptFile
     {
         var fields = ProofFile.Parse(file, content);
         var (chain, epoch, height) = ProofFile.ReadBegin(fields, Proves);
+        var origin = fields.OptionalText("time") is { } time ? DecodeOrigin(fields, time) : null;
         var batch = fields.OptionalObject("batch");
         var path = batch?.Digests("path", MaxPath);
         var receipt = new ReceiptContent(
@@ -173,20 +199,29 @@ internal static class ReceiptFile
             Sequence: fields.Long("sequence", 1),
             Command: fields.Bytes("command"),
             Result: fields.Bytes("result"),
-            Signatures: [.. fields.Objects("signatures", 0, Committee.MaxSize).Select(signature => Decode(signature, path))],
+            Signatures: [.. fields.Objects("signatures", 0, Committee.MaxSize).Select(signature => Decode(signature, path, origin))],
             Handovers: HandoverList.Decode(fields),
-            Place: batch is null ? null : DecodePlace(batch));
+            Place: batch is null ? null : DecodePlace(batch),
+            Origin: origin);
         batch?.NoOthers();
         fields.NoOthers();
         return receipt;
     }
 
+    private static Origin DecodeOrigin(JsonFields fields, string text) =>
+        DateTimeOffset.TryParseExact(text, TimeFormat, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+        && time > DateTimeOffset.UnixEpoch
+            ? new Origin(time, fields.Has("member") ? new Digest(fields.Bytes("member", Digest.Size)) : default)
+            : throw fields.Problem("time", $"\"{GivenText.Shown(text)}\"", "a time such as 2030-12-31T23:59:59.000Z");
+
     private static LeafPlace DecodePlace(JsonFields batch) => new(
         batch.Integer("position", 0, int.MaxValue), batch.Integer("count", 1, int.MaxValue), new Digest(batch.Bytes("salt", Digest.Size)));
 
-    private static JsonObject Encode(ReceiptSignature signature, ImmutableArray<Digest> commonPath)
+    private static JsonObject Encode(ReceiptSignature signature, ImmutableArray<Digest> commonPath, Origin? origin)
     {
         var json = ProofFile.Signed(signature.Replica, signature.Signature);
+        if (origin is not null)
+            json["view"] = signature.Settled.Number;
         json["before"] = ProofFile.Digests(signature.Before);
         json["after"] = ProofFile.Digests(signature.After);
         if (!signature.Path.SequenceEqual(commonPath))
@@ -194,11 +229,13 @@ internal static class ReceiptFile
         return json;
     }
 
-    private static ReceiptSignature Decode(JsonFields fields, IReadOnlyList<Digest>? commonPath)
+    private static ReceiptSignature Decode(JsonFields fields, IReadOnlyList<Digest>? commonPath, Origin? origin)
     {
         var (replica, signature) = ProofFile.ReadSigned(fields);
         var read = new ReceiptSignature(
             replica, [.. fields.Digests("before", ProofFile.MaxItems)], [.. fields.Digests("after", ProofFile.MaxItems)], signature);
+        if (origin is not null)
+            read = read with { Settled = new View(fields.Long("view", 0, Origin.MaxView.Number)) };
         if (commonPath is not null)
             read = read with { Path = [.. fields.Has("path") ? fields.Digests("path", MaxPath) : commonPath] };
         fields.NoOthers();

@@ -146,15 +146,15 @@ internal sealed class CommandWindow(int capacity, int needed)
             ref var slot = ref SlotOf(result.Sequence);
             if (slot.Batch is not { } batch || Answer.Of(result, results.Execution, batch) is not { } answer)
                 continue;
-            if (slot.Owner is ReceiptRequest receipt && answer.Status == CommandStatus.Executed)
-            {
-                // Count only what a third party can check: a signature over this command alone, or over the tree of its batch.
-                if (signed is null || results.Count != batch.Count || (batch.Count > 1 && signed.Tree is null))
-                    continue;
-                receipt.Add(results.Client, answer, signed, index);
-            }
+            var receipt = slot.Owner as ReceiptRequest;
+            var needsSignatures = receipt is not null && answer.Status == CommandStatus.Executed;
+            // Count only what a third party can check: a signature over this command alone, or over the tree of its batch.
+            if (needsSignatures && (signed is null || results.Count != batch.Count || (batch.Count > 1 && signed.Tree is null)))
+                continue;
+            receipt?.IsMissed |= answer.Status == CommandStatus.ResultForgotten && !HasResultOf(ref slot, replica, result.Sequence);
 
-            if (!IsDecidedBy(ref slot, replica, result.Sequence, answer))
+            var isDecided = IsDecidedBy(ref slot, replica, result.Sequence, answer);
+            if (!(needsSignatures ? receipt!.Add(results.Client, answer, signed!, index) : isDecided))
             {
                 if (slot.HasRivals)
                     ReportDifference(ref slot, result.Sequence, leastVotes: Replicas);
@@ -235,8 +235,9 @@ internal sealed class CommandWindow(int capacity, int needed)
         // Common case: all replicas agree.
         if (slot.Votes > 0 && slot.Answer.IsSame(answer))
         {
+            // There may be enough votes already, if the wait for a receipt has timed out.
             if (slot.Voters.Contains(replica))
-                return false;
+                return slot.Votes >= _needed;
             if (slot.HasRivals)
                 RemoveRivalVote(sequence, replica);
             slot.Voters.Add(replica);
@@ -244,9 +245,13 @@ internal sealed class CommandWindow(int capacity, int needed)
         }
 
         // If a replica has sent a result and later says that it has forgotten it, the result still counts while the caller waits. After
-        // that, a read with differing results must not stay in the window permanently.
-        if (answer.Status == CommandStatus.ResultForgotten && slot.IsAwaited && HasResultOf(ref slot, replica, sequence))
+        // that, a read with differing results must not stay in the window permanently. A receipt that lacks a signer may never complete.
+        if (answer.Status == CommandStatus.ResultForgotten && slot is { IsAwaited: true, Owner: not ReceiptRequest { IsMissed: true } }
+            && HasResultOf(ref slot, replica, sequence))
+        {
             return false;
+        }
+
         if (slot.Votes > 0 || slot.HasRivals)
             return IsDecidedByRival(ref slot, replica, sequence, answer);
 

@@ -41,6 +41,9 @@ internal sealed class ReplyVerifier(
         }
 
         var (statement, digests) = options.Sessions.StatementOf(current.Committee, link.Replica, identity.Client, batch, tree);
+        var isLasting = current.Configuration.Limits.Format.HasLastingReceipts;
+        var (origin, settled) = WireValues.OriginOf(isLasting ? replies.Origin : null);
+        statement = origin?.Extend(statement, settled) ?? statement;
         if (!link.IsAuthentic(current.Committee.Scope.Bind(statement), replies.Signature, replies.Mac))
         {
             Interlocked.Increment(ref _badSignatures);
@@ -51,6 +54,11 @@ internal sealed class ReplyVerifier(
         var isInflated = batch.Length > ReceiptDigests.MaxPerSignature;
         return new VerifiedReplies(batch, replies.Mac.IsEmpty && !isInflated
             ? new SignedReply(current.Epoch, link.Replica, new Signature(replies.Signature.Memory), digests, tree)
+            {
+                Origin = origin,
+                Settled = settled,
+                Needed = isLasting ? current.Committee.Quorum : current.Committee.MinWitnesses,
+            }
             : null);
     }
 
@@ -81,4 +89,12 @@ internal sealed class ReplyVerifier(
 internal readonly record struct VerifiedReplies(BatchResults[] Batch, SignedReply? Signed);
 
 /// <summary>A verified signature of a replica's identity key over a list of digests, which may be that of one tree.</summary>
-internal sealed record SignedReply(Epoch Epoch, ReplicaId Replica, Signature Signature, Digest[] Digests, ReceiptTree? Tree);
+internal sealed record SignedReply(Epoch Epoch, ReplicaId Replica, Signature Signature, Digest[] Digests, ReceiptTree? Tree)
+{
+    public Origin? Origin { get; init; }
+
+    public View Settled { get; init; }
+
+    /// <summary>How many signatures a receipt of this epoch needs.</summary>
+    public required int Needed { get; init; }
+}

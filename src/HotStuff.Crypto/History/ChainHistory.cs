@@ -80,6 +80,22 @@ internal sealed class ChainHistory(Epoch latest, Func<Epoch, MessageVerifier?> v
                 < chain.Latest.Committee.OneHonest)
         : $"epoch {epoch.Number} is unknown";
 
+    /// <summary>The same for a result that a quorum has signed, each with the view from which its block has no certified fork.</summary>
+    public string? WhyNotKept(Epoch epoch, Height height, IEnumerable<View> settled)
+    {
+        if (EndOf(epoch) is not { } end)
+            return null;
+        if (chain!.Find(epoch.Next)!.Salvage is not { From.View: var last })
+            return WhyNotAt(epoch, height, hasRetiredKeys: false);
+        if (height >= end.Height)
+            return $"a restore has lost height {height.Number}: it has kept epoch {epoch.Number} up to height {end.Height.Number - 1}";
+        // The last kept block may not have been committed, so its branch can have another block at this height.
+        return height <= EndOf(new Epoch(epoch.Number - 1))?.Height
+            || settled.Count(view => view <= last) >= chain.Find(epoch)!.Committee.MinWitnesses
+                ? null
+                : $"a restore may have lost height {height.Number}: it has continued from view {last.Number}, before that block was final";
+    }
+
     // Without hashes, only this argument is left: an honest current validator signed, and its epoch has abandoned nothing.
     private string? WhyNotAt(Epoch epoch, Height height, bool hasRetiredKeys) =>
         EndOf(epoch) is not { } end ? null

@@ -67,6 +67,9 @@ internal sealed class BatchResults
     /// <summary>The batch that gave exactly these results, if it <see cref="BatchMarks.WantsReceipts"/>. Never stored.</summary>
     internal CommandBatch? MarkedBatch { get; private init; }
 
+    /// <summary>With <see cref="MarkedBatch"/>: every certified block from this view on is or extends the block of these results.</summary>
+    internal View Settled { get; private init; }
+
     /// <summary>Validates and retains untrusted results, with their execution; null if they are invalid.</summary>
     public static BatchResults? TryRead(
         ClientId client, long firstSequence, int count, ReadOnlyMemory<byte> encoded, Execution? execution)
@@ -131,9 +134,9 @@ internal sealed class BatchResults
     }
 
     /// <summary>Sets <see cref="MarkedBatch"/> in a copy, if the batch is marked and its commands are the ones that ran.</summary>
-    internal BatchResults For(CommandBatch batch) =>
+    internal BatchResults For(CommandBatch batch, View view = default) =>
         BatchMarks.In(batch.ValidUntil).WantsReceipts && Execution?.Commands == batch.BodyDigest
-            ? new BatchResults(Client, FirstSequence, Count, Encoded, Execution) { MarkedBatch = batch, Deterministic = Deterministic }
+            ? new(Client, FirstSequence, Count, Encoded, Execution) { MarkedBatch = batch, Settled = view, Deterministic = Deterministic }
             : this;
 
     /// <summary>Replaces these kept results with the version for the client.</summary>
@@ -233,4 +236,5 @@ internal sealed class BatchResults
 /// <summary>Identifies an execution, so that a client can check that its own commands ran.</summary>
 /// <param name="Height">The height of the block that ordered the commands.</param>
 /// <param name="Commands">Their <see cref="CommandBatch.BodyDigest"/>; zero if the results have been evicted.</param>
-internal readonly record struct Execution(Height Height, Digest Commands);
+/// <param name="Origin">Only in a replica, and only if the commands ran with <see cref="ChainFormat.HasLastingReceipts"/>.</param>
+internal readonly record struct Execution(Height Height, Digest Commands, Origin? Origin = null);

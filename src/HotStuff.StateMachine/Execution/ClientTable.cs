@@ -95,6 +95,9 @@ internal sealed class ClientTable
     /// <summary>The chain to which session ids are bound.</summary>
     internal ChainId Chain { get; set; }
 
+    /// <summary>The <see cref="BatchResults.Settled"/> of the next results. Not replicated.</summary>
+    internal View Settled { get; set; }
+
     /// <summary>Number of retained sessions.</summary>
     public int Sessions => _sessions.Count;
 
@@ -145,14 +148,18 @@ internal sealed class ClientTable
         if (FindSame(session, batch) is { } same)
         {
             Counters.DuplicatesSuppressed += batch.Count;
-            return same.For(batch);
+            return same.For(batch, Settled);
         }
 
         Apply(session, batch, machine, first with { Client = batch.Client });
         // The batch may have presented a grant.
         _shares?.MarkUsed(session);
         var (kept, sent) = _results.ToArrays();
-        var execution = _runs.Count > 0 ? new Execution(height, batch.BodyDigest) : _ranBefore;
+        // A session never changes its member, and none of its commands is executed before it has one.
+        var origin = _limits.Format.HasLastingReceipts && first.Time is { } time
+            ? Origin.Of(time.ToUnixTimeMilliseconds(), session.Grant is { } grant ? new Digest(grant.OwnerBytes.Span) : default)
+            : null;
+        var execution = _runs.Count > 0 ? new Execution(height, batch.BodyDigest, origin) : _ranBefore;
         var results = ResultsOf(batch, kept, execution);
         if (_limits.Format.ForgetsAcknowledgedResults)
             ForgetUpTo(session, BatchMarks.AcknowledgedBy(batch));
@@ -186,7 +193,7 @@ internal sealed class ClientTable
         }
 
         if (FindSame(session, batch) is { } results)
-            return results.For(batch);
+            return results.For(batch, Settled);
         _results.Begin(ResultBudget.OfBlock);
         (_ranBefore, _isShifted) = (default, false);
         for (var offset = 0; offset < batch.Count; offset++)
@@ -194,7 +201,7 @@ internal sealed class ClientTable
         return Provable(ResultsOf(batch, _results.ToArrays().Sent, _ranBefore), batch);
     }
 
-    private BatchResults Provable(BatchResults results, CommandBatch batch) => _isShifted ? results : results.For(batch);
+    private BatchResults Provable(BatchResults results, CommandBatch batch) => _isShifted ? results : results.For(batch, Settled);
 
     private void AdoptAuthorities(long height)
     {
@@ -473,14 +480,14 @@ internal sealed class ClientTable
     {
         WriteClients(destination);
         foreach (var kept in _kept)
-            WriteResults(destination, kept.Results);
+            WriteResults(destination, kept.Results, _limits.Format);
     }
 
     /// <summary>
     /// Starts a <see cref="Snapshot"/> that any thread may write. Results are immutable, so they are not copied up front.
     /// </summary>
     internal IStateSnapshot BeginSnapshot() =>
-        new JoinedSnapshot(new WrittenSnapshot(WriteClients), new ResultsSnapshot([.. _kept.Select(kept => kept.Results)]));
+        new JoinedSnapshot(new WrittenSnapshot(WriteClients), new ResultsSnapshot([.. _kept.Select(kept => kept.Results)], _limits.Format));
 
     private void WriteClients(IBufferWriter<byte> destination)
     {
@@ -506,9 +513,9 @@ internal sealed class ClientTable
         }
     }
 
-    private static int WriteResults(IBufferWriter<byte> destination, BatchResults results)
+    private static int WriteResults(IBufferWriter<byte> destination, BatchResults results, ChainFormat format)
     {
-        var writer = new CanonicalWriter(destination.GetSpan(ClientId.Size + 8 + 4 + 8 + Digest.Size + 4));
+        var writer = new CanonicalWriter(destination.GetSpan(ClientId.Size + 8 + 4 + 8 + Digest.Size + Origin.Size + 4));
         writer.UInt128(results.Client.Value);
         writer.Int64(results.FirstSequence);
         writer.Int32(results.Count);
@@ -516,6 +523,8 @@ internal sealed class ClientTable
         {
             writer.Int64(execution.Height.Number);
             writer.Digest(execution.Commands);
+            if (format.HasLastingReceipts)
+                Origin.Write(ref writer, execution.Origin);
         }
 
         writer.Int32(results.Encoded.Length);
@@ -591,6 +600,8 @@ internal sealed class ClientTable
         var first = reader.Int64();
         var count = reader.Int32();
         Execution? execution = _limits.Format.HasReceipts ? new Execution(new Height(reader.Int64()), reader.Digest()) : null;
+        if (_limits.Format.HasLastingReceipts)
+            execution = execution!.Value with { Origin = Origin.Of(reader.Int64(), reader.Digest()) };
         var encoded = reader.Take(reader.Int32());
         if (reader.Failed || !_sessions.TryGetValue(client, out var session)
             || BatchResults.TryRead(client, first, count, encoded.ToArray(), execution) is not { } results
@@ -615,14 +626,14 @@ internal sealed class ClientTable
     // Consecutive new commands, with the byte range of their results.
     private readonly record struct Run(long First, int Count, int Start, int End);
 
-    private sealed class ResultsSnapshot(BatchResults[] kept) : IStateSnapshot
+    private sealed class ResultsSnapshot(BatchResults[] kept, ChainFormat format) : IStateSnapshot
     {
         private int _next;
 
         public bool WriteNext(IBufferWriter<byte> destination, int bytes)
         {
             for (var written = 0L; written < bytes && _next < kept.Length; _next++)
-                written += WriteResults(destination, kept[_next]);
+                written += WriteResults(destination, kept[_next], format);
             return _next < kept.Length;
         }
 

@@ -69,6 +69,14 @@ internal sealed partial class ReplicatedState
 
     internal IExecutionObserver? Observer { get; set; }
 
+    /// <summary>
+    /// The view from which the committed blocks have consecutive views, up to one that the commit rule has committed directly. A fork of
+    /// an executed block may have been certified in a gap, but not from then on. Replicas differ in this value.
+    /// </summary>
+    internal View UnbrokenFrom { get; set; }
+
+    private View Settled => Last?.View > UnbrokenFrom ? Last.View : UnbrokenFrom;
+
     /// <summary>The limits of the last block's epoch.</summary>
     internal ProtocolLimits Limits => _limits;
 
@@ -159,7 +167,7 @@ internal sealed partial class ReplicatedState
             _bytesSinceSnapshot += batch.Encoded.Length;
         if (_limits.Format.WeighsCommands && Stored is { } stored)
             _bytesSinceSnapshot += (long)block.CommandCount * stored.CommandWeight;
-        (_clients.Observer, _clients.Guard, Guard.Block) = (Observer, Guard, block);
+        (_clients.Observer, _clients.Guard, _clients.Settled, Guard.Block) = (Observer, Guard, Settled, block);
         _historyPayers.Clear();
         var written = Stored?.Store.WrittenBytes ?? 0;
         var results = new BatchResults[block.Batches.Count];
@@ -207,7 +215,11 @@ internal sealed partial class ReplicatedState
     internal string? HistoryPayerOf(int batch) => batch < _historyPayers.Count ? _historyPayers[batch] : null;
 
     /// <summary>Looks up a batch's results without changing state; null unless all its commands have executed.</summary>
-    public BatchResults? FindResults(CommandBatch batch) => _clients.Find(batch);
+    public BatchResults? FindResults(CommandBatch batch)
+    {
+        _clients.Settled = Settled;
+        return _clients.Find(batch);
+    }
 
     /// <summary>Checks the rights of a batch that is not ordered yet, without changing state; null without authorities.</summary>
     internal RightsVerdict? CheckRights(CommandBatch batch)

@@ -16,8 +16,9 @@ public class ForgedTableTests
     /// <summary>The table's version and, where clients sign, the highest birth height of an evicted session.</summary>
     private byte[] Header => Limits.SignedCommands ? [2, .. Int64(-1)] : [1];
 
-    /// <summary>Where clients sign, the height and the digest of the commands that ran.</summary>
-    private byte[] Receipt => Limits.SignedCommands ? [.. Int64(9), .. new byte[Digest.Size]] : [];
+    /// <summary>Where clients sign, the height and the digest of the commands that ran, and from format 6 their origin.</summary>
+    private byte[] Receipt =>
+        Limits.SignedCommands ? [.. Int64(9), .. new byte[Digest.Size + (Limits.Format.HasLastingReceipts ? Origin.Size : 0)]] : [];
 
     private static byte[] Int32(int value)
     {

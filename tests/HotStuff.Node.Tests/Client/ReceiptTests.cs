@@ -25,7 +25,85 @@ public sealed class ReceiptTests
         Assert.Equal((Text(Command), "ok"), (Text(proven!.Command), Text(proven.Result)));
         Assert.Equal((new Height(7), Epoch.Genesis), (proven.Height, proven.Epoch));
         Assert.Equal((client.ClientId, 1), (proven.Client, proven.Sequence));
-        Assert.Equal(2, proven.Signers.Count);
+        Assert.Equal((3, cluster[0].Origin.Time, null), (proven.Signers.Count, proven.Time, proven.Member));
+    }
+
+    [Theory]
+    [InlineData(5, 2)]
+    [InlineData(Latest.Format, 3)]
+    public async Task A_receipt_needs_no_more_replicas_than_a_commit(int format, int signers)
+    {
+        await using var cluster = await FakeCluster.StartAsync(limits: ChainOptions.Default.Limits with { TypedFormat = format });
+        await using var client = await cluster.ConnectToAllAsync();
+        cluster[0].Replies = false;
+
+        var proven = (await client.SubmitWithReceiptAsync(Command).Soon()).Receipt.Verify(cluster.Genesis, out _)!;
+
+        Assert.Equal((signers, format == 5), (proven.Signers.Count, proven.Time is null));
+    }
+
+    [Theory]
+    [InlineData("time")]
+    [InlineData("member")]
+    [InlineData("view")]
+    public async Task A_replica_that_signs_the_true_result_with_a_false_origin_is_in_no_receipt(string lie)
+    {
+        await using var cluster = await FakeCluster.StartAsync();
+        await using var client = await cluster.ConnectToAllAsync();
+        var (wanted, batch) = await SubmitUnansweredAsync(cluster, client);
+        var origin = cluster[0].Origin;
+        origin = lie == "time" ? origin with { Time = origin.Time.AddDays(-1) } : lie == "member" ? origin with { Member = Digest.Of([]) } : origin;
+
+        var view = lie == "view" ? Origin.MaxView.Next : default;
+        cluster[0].Reply(client.ClientId, Results.Of(batch, command => command, cluster[0].Height, origin: origin).For(batch, view));
+        await Eventually.Holds(() => client.Statistics is var seen && seen.RepliesCounted + seen.BadSignatures == 1, "the lie");
+        cluster.Replicas[1..].ForEach(replica => replica.Execute(batch));
+
+        Assert.Equal([1, 2, 3], (await wanted.Soon()).Receipt.Verify(cluster.Genesis, out _)!.Signers.Select(signer => signer.Index));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_read_that_its_signers_have_forgotten_fails_only_if_another_replica_has_missed_it(bool isMissed)
+    {
+        await using var cluster = await FakeCluster.StartAsync();
+        await using var client = await cluster.ConnectToAllAsync();
+        var (wanted, batch) = await SubmitUnansweredAsync(cluster, client);
+        var forgotten = Results.Of(batch, CommandStatus.ResultForgotten);
+
+        cluster[0].Execute(batch);
+        cluster[1].Execute(batch);
+        if (isMissed)
+            cluster[2].Reply(client.ClientId, forgotten);
+        await Eventually.Holds(() => client.Statistics.RepliesCounted == (isMissed ? 3 : 2), "the first replies");
+        cluster[0].Reply(client.ClientId, forgotten);
+        cluster[1].Reply(client.ClientId, forgotten);
+
+        if (isMissed)
+        {
+            Assert.Equal(ClientFailure.ResultForgotten, (await Assert.ThrowsAsync<HotStuffClientException>(() => wanted.Soon())).Reason);
+            return;
+        }
+
+        await Eventually.Holds(() => client.Statistics.RepliesCounted == 4, "the replies to a retry");
+        cluster[2].Execute(batch);
+        Assert.Equal(3, (await wanted.Soon()).Signers.Count);
+    }
+
+    [Fact]
+    [Trait("Run", "long")]
+    public async Task A_command_whose_receipt_has_timed_out_leaves_the_window()
+    {
+        await using var cluster = await FakeCluster.StartAsync();
+        await using var client = await cluster.ConnectToAllAsync(options =>
+            options with { MaxOutstanding = 1, OverallTimeout = TimeSpan.FromSeconds(1), ResendAfter = TimeSpan.FromMilliseconds(50) });
+        (cluster[0].Replies, cluster[1].Replies) = (false, false);
+
+        var failure = await Assert.ThrowsAsync<HotStuffClientException>(() => client.SubmitWithReceiptAsync(Command).Soon());
+
+        Assert.Equal(ClientFailure.TimedOut, failure.Reason);
+        Assert.Equal(CommandStatus.Executed, (await client.SubmitAsync(Command).AsTask().Soon()).Status);
     }
 
     [Fact]
@@ -99,15 +177,12 @@ public sealed class ReceiptTests
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
         await using var client = await cluster.ConnectToAllAsync();
-        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
-        var submitted = client.SubmitWithReceiptAsync(Command);
-        await Eventually.Holds(() => cluster.Replicas.Sum(replica => replica.Received.Count) == 1, "the command");
-        var batch = cluster.Replicas.SelectMany(replica => replica.Received).Single();
+        var (submitted, batch) = await SubmitUnansweredAsync(cluster, client);
         cluster[0].Execute(batch);
         await Eventually.Holds(() => client.Statistics.RepliesCounted == 1, "a signature in epoch 0");
 
         var next = await cluster.NextAsync(EpochChain.Of(cluster.Genesis), [0, 1, 2, 3]);
-        foreach (var replica in cluster.Replicas.Skip(1).Take(2))
+        foreach (var replica in cluster.Replicas.Skip(1))
         {
             replica.OnSubmitted = (_, again) => replica.Execute(again);
             replica.Enter(next);
@@ -116,7 +191,7 @@ public sealed class ReceiptTests
         var proven = (await submitted.Soon()).Receipt.Verify(cluster.Genesis, out var problem);
         Assert.Empty(problem);
         Assert.Equal(1, proven!.Epoch.Number);
-        Assert.Equal([1, 2], proven.Signers.Select(signer => signer.Index));
+        Assert.Equal([1, 2, 3], proven.Signers.Select(signer => signer.Index));
     }
 
     [Fact]
@@ -139,7 +214,7 @@ public sealed class ReceiptTests
         var digest = new string('0', 64);
         Refused(cluster.Genesis, Changed(json, file => SignatureOf(file, 0)["before"] = new JsonArray(digest)), "did not sign this");
         Refused(cluster.Genesis, Changed(json, file => SignatureOf(file, 0)["signature"] = new string('0', 128)), "did not sign this");
-        Refused(cluster.Genesis, Changed(json, file => file["signatures"]!.AsArray().RemoveAt(1)), "1 replicas signed; 2 are needed");
+        Refused(cluster.Genesis, Changed(json, file => file["signatures"]!.AsArray().RemoveAt(1)), "2 replicas signed; 3 are needed");
         Refused(cluster.Genesis, Changed(json, file => file["signatures"]![1] = SignatureOf(file, 0).DeepClone()), "appears twice");
         Refused(cluster.Genesis, Changed(json, file => SignatureOf(file, 1)["replica"] = 4), "r4 is not a validator of epoch 0");
         Refused(cluster.Genesis, Changed(json, file => SignatureOf(file, 1)["replica"] = silent.Index), $"{silent} did not sign this");
@@ -219,24 +294,22 @@ public sealed class ReceiptTests
     public async Task A_replica_that_lies_is_in_no_receipt_and_prevents_none()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: true);
-        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
         await using var client = await cluster.ConnectToAllAsync();
-        var wanted = client.SubmitWithReceiptAsync(Command);
-        await Eventually.Holds(() => cluster.Replicas.Sum(replica => replica.Received.Count) == 1, "the command");
-        var batch = cluster.Replicas.SelectMany(replica => replica.Received).Single();
+        var (wanted, batch) = await SubmitUnansweredAsync(cluster, client);
         var honest = Results.Of(batch, command => command, new Height(3));
 
         // A batch that never existed, with the right result in it: it counts as a result, but could not be verified in a receipt.
         cluster[0].Reply(client.ClientId, BatchResults.TryRead(
             client.ClientId, 1, 2, (byte[])[0, 7, .. Command, 0, 0], honest.Execution)!);
-        cluster[1].Reply(client.ClientId, Results.Of(batch, _ => "no"u8.ToArray(), new Height(3)));
+        cluster[0].Reply(client.ClientId, Results.Of(batch, _ => "no"u8.ToArray(), new Height(3)));
+        cluster[1].Reply(client.ClientId, honest);
         cluster[2].Reply(client.ClientId, honest);
-        await Eventually.Holds(() => client.Statistics.RepliesCounted >= 2, "the replies");
+        await Eventually.Holds(() => client.Statistics.RepliesCounted >= 4, "the replies");
         Assert.False(wanted.IsCompleted);
         cluster[3].Reply(client.ClientId, honest);
 
         var proven = await wanted.Soon();
-        Assert.Equal([2, 3], proven.Signers.Select(signer => signer.Index));
+        Assert.Equal([1, 2, 3], proven.Signers.Select(signer => signer.Index));
         Assert.NotNull(proven.Receipt.Verify(cluster.Genesis, out _));
     }
 
@@ -254,6 +327,14 @@ public sealed class ReceiptTests
         }
 
         Assert.All(cluster.Replicas, replica => Assert.Empty(replica.Received));
+    }
+
+    private static async Task<(Task<ProvenCommand> Wanted, CommandBatch Batch)> SubmitUnansweredAsync(FakeCluster cluster, HotStuffClient client)
+    {
+        cluster.Replicas.ForEach(replica => replica.OnSubmitted = (_, _) => { });
+        var wanted = client.SubmitWithReceiptAsync(Command);
+        await Eventually.Holds(() => cluster.Replicas.Sum(replica => replica.Received.Count) == 1, "the command");
+        return (wanted, cluster.Replicas.SelectMany(replica => replica.Received).Single());
     }
 
     private static void Refused(Genesis genesis, byte[] json, string expected)

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Text;
 using System.Text.Json.Nodes;
 using HotStuff.Client.Sessions;
@@ -42,16 +43,17 @@ public sealed class ReceiptsUnderLoadTests
         var (wanted, batches) = await SubmitTogetherAsync(cluster, client, 3);
         var (batch, counted) = (batches.Single(), client.Statistics.RepliesCounted);
 
-        cluster[0].Reply(client.ClientId, Echoed(batch));
+        cluster[1].Reply(client.ClientId, Echoed(batch));
         cluster[1].Reply(client.ClientId, Results.Of(batch, command => command.Span[0] == 2 ? "no"u8.ToArray() : command, At).For(batch));
         await Eventually.Holds(() => client.Statistics.RepliesCounted == counted + 2, "the faulty replies");
+        cluster[0].Reply(client.ClientId, Echoed(batch).For(batch));
         cluster[2].Reply(client.ClientId, Echoed(batch).For(batch));
         var first = await wanted[0].Soon();
         cluster[3].Reply(client.ClientId, Echoed(batch).For(batch));
         var last = await wanted[2].Soon();
 
-        Assert.Equal([1, 2], Receipt.Read(first.Receipt.ToJson()).Verify(cluster.Genesis, out _)!.Signers.Select(signer => signer.Index));
-        Assert.Equal([2, 3], Receipt.Read(last.Receipt.ToJson()).Verify(cluster.Genesis, out _)!.Signers.Select(signer => signer.Index));
+        Assert.Equal([0, 1, 2], Receipt.Read(first.Receipt.ToJson()).Verify(cluster.Genesis, out _)!.Signers.Select(signer => signer.Index));
+        Assert.Equal([0, 2, 3], Receipt.Read(last.Receipt.ToJson()).Verify(cluster.Genesis, out _)!.Signers.Select(signer => signer.Index));
     }
 
     [Theory]
@@ -67,10 +69,9 @@ public sealed class ReceiptsUnderLoadTests
 
         cluster[0].Reply(client.ClientId, [.. Enumerable.Repeat(Echoed(batches[0]), 100)]);
         await Eventually.Holds(() => client.Statistics.RepliesCounted > counted, "the long reply");
-        cluster[1].Reply(client.ClientId, Echoed(batches[0]));
-        cluster[2].Reply(client.ClientId, Echoed(batches[0]));
+        cluster.Replicas[1..].ForEach(replica => replica.Reply(client.ClientId, Echoed(batches[0])));
 
-        Assert.Equal([1, 2], (await wanted[0].Soon()).Signers.Select(signer => signer.Index));
+        Assert.DoesNotContain(cluster[0].Replica, (await wanted[0].Soon()).Signers);
     }
 
     [Fact]
@@ -128,6 +129,26 @@ public sealed class ReceiptsUnderLoadTests
         Assert.Null(table.Find(shifted)!.MarkedBatch);
         Assert.Null(table.Find(other)!.MarkedBatch);
         Assert.Same(batch, table.Find(batch)!.MarkedBatch);
+    }
+
+    [Theory]
+    [InlineData(5, false)]
+    [InlineData(Latest.Format, true)]
+    public void A_replica_that_has_only_a_snapshot_signs_the_same_time_and_member_for_a_retry(int format, bool hasOrigin)
+    {
+        using var signer = ClientSigner.Create(default, Height.Genesis);
+        var (limits, batch) = (ChainOptions.Default.Limits with { TypedFormat = format }, PutAndGet(signer, 1));
+        var (table, snapshot, time) = (new ClientTable(limits), new ArrayBufferWriter<byte>(), DateTimeOffset.UnixEpoch.AddYears(60));
+        var grant = ClientGrant.Create(
+            default, Digest.Of([]).ToArray(), new byte[32], "a", ClientRights.Write, "", time, _ => new Signature(new byte[64]));
+        table.Admit(batch.Client, grant);
+        table.Execute(batch, new KeyValueStore(), new CommandContext { Height = At, Time = time });
+        table.Snapshot(snapshot);
+
+        var reader = new CanonicalReader(snapshot.WrittenSpan);
+        var restored = ClientTable.TryRead(ref reader, limits, limits.ClientWindow, new ClientTableCounters())!;
+
+        Assert.All([table, restored], one => Assert.Equal(hasOrigin ? new Origin(time, Digest.Of([])) : null, one.Find(batch)!.Execution!.Value.Origin));
     }
 
     [Fact]

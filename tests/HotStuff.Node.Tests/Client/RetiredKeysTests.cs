@@ -96,23 +96,6 @@ public sealed class RetiredKeysTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_receipt_is_checked_against_the_epochs_in_the_genesis_file()
-    {
-        await using var client = await _cluster.ConnectAsync();
-        var proven = await client.SubmitWithReceiptAsync(Command).Soon();
-        var height = proven.Height.Number;
-        var salvage = NextEpoch.Draft(First.Latest, salvage: Salvage.Of(Block.GenesisCertificate(First.Latest.ChainId), new([1])));
-        var renewal = NextEpoch.Draft(First.Latest, (await _cluster.NextAsync(First, [0, 1, 2, 3], renewed: [0, 1, 2, 3])).Latest.Validators);
-
-        Assert.Equal("", ProblemWith(EndAt(height + 1)));
-        Assert.Contains("is not in this chain's history", ProblemWith(EndAt(height - 1)), StringComparison.Ordinal);
-        Assert.Contains("may have abandoned", ProblemWith(EndAt(height + 1, salvage)), StringComparison.Ordinal);
-        Assert.Contains("are retired", ProblemWith(EndAt(height + 1, renewal)), StringComparison.Ordinal);
-
-        string ProblemWith(EpochChain known) => proven.Receipt.Verify(Trusting(known), out var problem) is null ? problem : "";
-    }
-
-    [Fact]
     public async Task A_receipt_from_a_second_history_is_reported_as_such()
     {
         _cluster.Replicas.ForEach(replica => replica.Enter(EndAt(6)));

@@ -30,13 +30,13 @@ public sealed class ReceiptTests
         var shown = "";
         if (Receipt.Load(file).Verify(genesis, out var problem) is { } proven
             && ProvenRequest.TryRead(proven) is { } request
-            && request.IsCommand<Pay, Payment>(out var pay, out var payment))
+            && request.IsCommand<Pay, Payment>(out var pay, out _))
         {
-            shown = $"{payment.Payer} paid {pay.Cents} cents at height {proven.Height.Number}";
+            shown = $"{proven.Member?.Name} paid {pay.Cents} cents at {proven.Time:u}";
         }
 
         Assert.Equal("", problem);
-        Assert.StartsWith($"{TestAuthorities.OwnerOf("alpha")} paid 5 cents", shown, StringComparison.Ordinal);
+        Assert.StartsWith("alpha paid 5 cents at 2", shown, StringComparison.Ordinal);
 
         await using var host = await WebHost.StartAsync(cluster.As("alpha"), map: MapPayments);
         host.Http.DefaultRequestHeaders.Add("Idempotency-Key", "invoice-1");
@@ -45,6 +45,7 @@ public sealed class ReceiptTests
         Assert.Equal(paid.Answer, retry.Answer);
         Assert.Equal(Read(paid.Receipt).RequestId, Read(retry.Receipt).RequestId);
 
+        await cluster.KillAsync(3);
         var balance = await alpha.ReadWithReceiptAsync(new Balance("b"));
         Assert.True(Read(balance.Receipt).IsQuery<Balance, long>(out var query, out var cents));
         Assert.Equal(("b", 5, 5), (query.Account, cents, balance.Answer));

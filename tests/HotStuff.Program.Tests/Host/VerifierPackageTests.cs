@@ -78,16 +78,16 @@ public sealed class VerifierPackageTests : IDisposable
         await AssertAsync(
             Respond(Command(1, "Pay", """{"to":"\"1e400\\","cents":5}"""), [0, .. """[9007199254740993,1.10,0.12345678901234567890,1e400]"""u8]),
             $$"""
-            {"name":"Pay","request":{"to":"\"1e400\\","cents":5},"requestId":"{{NoId}}","height":1,"epoch":0,
+            {"name":"Pay","request":{"to":"\"1e400\\","cents":5},"requestId":"{{NoId}}","member":null,"time":null,"height":1,"epoch":0,
             "result":["9007199254740993",1.1,"0.12345678901234567890","1e400"]}
             """);
         await AssertAsync(
             Respond([3, .. Call("Get", "{}")], [0, .. new byte[8], .. "7"u8]),
-            """{"name":"Get","request":{},"requestId":null,"height":1,"epoch":0,"result":7}""");
+            """{"name":"Get","request":{},"requestId":null,"member":null,"time":null,"height":1,"epoch":0,"result":7}""");
         await AssertAsync(
             Respond(Command(2, "Pay", "{}"), [1, .. "Low"u8]),
             $$$"""
-            {"code":"NO_EFFECT","refusal":{"name":"Pay","request":{},"requestId":"{{{NoId}}}","height":1,"epoch":0,
+            {"code":"NO_EFFECT","refusal":{"name":"Pay","request":{},"requestId":"{{{NoId}}}","member":null,"time":null,"height":1,"epoch":0,
             "failure":"refused","reason":"Low"}}
             """);
         await AssertAsync(Respond([9], [9]), """{"code":"NOT_TYPED"}""");

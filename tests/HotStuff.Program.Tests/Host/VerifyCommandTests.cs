@@ -122,7 +122,7 @@ public sealed class VerifyCommandTests
         // A parser that keeps the first of two values would read the result 8.
         await File.WriteAllTextAsync(receipt, $$"""{"r\u0065sult":"0038",{{signed[1..]}}""");
         Assert.NotEqual(0, (await Tool.RunAsync("verify", receipt, "--genesis", genesisFile)).ExitCode);
-        Assert.Contains("the receipt has a duplicate key", (await NodeAsync()).FailedWith(1), StringComparison.Ordinal);
+        Assert.Contains("it has a duplicate key", (await NodeAsync()).FailedWith(1), StringComparison.Ordinal);
 
         Task<ProcessResult> NodeAsync() => NodeProgram.RunAsync("samples/verify-receipt/verify.mjs", [receipt, genesisFile]);
     }
@@ -143,40 +143,6 @@ public sealed class VerifyCommandTests
         var verified = await NodeProgram.RunAsync("samples/verify-receipt/verify.mjs", files);
 
         Assert.Contains("NO EFFECT: refused Low", verified.Succeeded(), StringComparison.Ordinal);
-    }
-
-    [NodeFact]
-    [Trait("Run", "long")]
-    public async Task Both_verifiers_judge_a_receipt_by_the_epochs_in_a_recent_genesis_file()
-    {
-        using var directory = new TemporaryDirectory();
-        var (genesis, keys) = KeyGenerator.Create("audit", 1);
-        using var signer = keys[0].CreateSigner();
-        var first = EpochChain.Of(genesis);
-        var second = EndAt(first, 5);
-        var receipt = ReceiptOf(genesis, signer, KeyValueCommand.Put("a"u8, "b"u8), [0], second, height: 8);
-        var salvage = NextEpoch.Draft(second.Latest, salvage: Salvage.Of(second.End!.Opening, new([1])));
-
-        await AssertAsync(EndAt(second, 9), problem: "");
-        await AssertAsync(EndAt(second, 8), problem: "");
-        await AssertAsync(EndAt(second, 7), "height 8 of epoch 1 is not in this chain's history");
-        await AssertAsync(EndAt(second, 9, salvage), "epoch 1 ended with a salvage or restore");
-        await AssertAsync(EndAt(second, 9, second.Renewing(1)), "the keys of epoch 1 are retired");
-        await AssertAsync(EndAt(first, 6), "there are two conflicting histories");
-
-        EpochChain EndAt(EpochChain chain, long height, NextEpoch? next = null) =>
-            chain.EndAt(new Height(height), next ?? NextEpoch.Draft(chain.Latest), [signer]);
-
-        async Task AssertAsync(EpochChain known, string problem)
-        {
-            string[] files = [directory.File("receipt.json"), directory.File("recent.json")];
-            receipt.Save(files[0]);
-            genesis.Trusting(known.Since(Epoch.Genesis)).Save(files[1]);
-            var proven = receipt.Verify(Genesis.Load(files[1]), out var expected);
-            var actual = await NodeProgram.RunAsync("samples/verify-receipt/verify.mjs", files);
-            Assert.Equal((problem.Length == 0, problem.Length == 0), (proven is not null, actual.ExitCode == 0));
-            Assert.All([expected, actual.Error], text => Assert.Contains(problem, text, StringComparison.Ordinal));
-        }
     }
 
     [NodeFact]

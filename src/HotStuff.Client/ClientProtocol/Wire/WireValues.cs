@@ -65,6 +65,14 @@ internal static class WireValues
         return replies;
     }
 
+    public static SignedOrigin ToWire(Origin origin, View settled) =>
+        new() { TimeMs = (ulong)origin.Time.ToUnixTimeMilliseconds(), Member = ToWire(origin.Member), View = (ulong)settled.Number };
+
+    public static (Origin? Origin, View Settled) OriginOf(SignedOrigin? signed) =>
+        signed is null || signed.View > (ulong)Origin.MaxView.Number
+            ? default
+            : (Origin.Of(Number(signed.TimeMs), Digest(signed.Member) ?? default), new View((long)signed.View));
+
     /// <summary>Decodes results of unsigned commands.</summary>
     public static BatchResults? Results(ClientId client, BatchResult result) => Results(client, result, null);
 

@@ -50,94 +50,96 @@ namespace HotStuff.ClientProtocol {
             "S05PV04QABIPCgtXUk9OR19DSEFJThABEhEKDVdST05HX1ZFUlNJT04QAhIY",
             "ChRUT09fTUFOWV9DT05ORUNUSU9OUxADEhAKDFRMU19SRVFVSVJFRBAEIlUK",
             "BlN1Ym1pdBINCgViYXRjaBgBIAEoDBINCgVyZXRyeRgCIAEoCBIXCg90cmFj",
-            "ZWRfc2VxdWVuY2UYCiABKAQSFAoMdHJhY2VfcGFyZW50GAsgASgMIrcBCgdS",
+            "ZWRfc2VxdWVuY2UYCiABKAQSFAoMdHJhY2VfcGFyZW50GAsgASgMIuYBCgdS",
             "ZXBsaWVzEg8KB3JlcGxpY2EYASABKA0SLQoHYmF0Y2hlcxgCIAMoCzIcLmhv",
             "dHN0dWZmLmNsaWVudC5CYXRjaFJlc3VsdBIRCglzaWduYXR1cmUYAyABKAwS",
             "GgoNbmV4dF9wcm9wb3NlchgEIAEoDUgAiAEBEg0KBWVwb2NoGAUgASgEEgsK",
-            "A21hYxgGIAEoDBIPCgdpc190cmVlGAcgASgIQhAKDl9uZXh0X3Byb3Bvc2Vy",
-            "ImcKC0JhdGNoUmVzdWx0EhYKDmZpcnN0X3NlcXVlbmNlGAEgASgEEg0KBWNv",
-            "dW50GAIgASgNEg8KB3Jlc3VsdHMYAyABKAwSDgoGaGVpZ2h0GAQgASgEEhAK",
-            "CGNvbW1hbmRzGAUgASgMIsACCghSZWplY3RlZBIWCg5maXJzdF9zZXF1ZW5j",
-            "ZRgBIAEoBBINCgVjb3VudBgCIAEoDRIwCgZyZWFzb24YAyABKA4yIC5ob3Rz",
-            "dHVmZi5jbGllbnQuUmVqZWN0ZWQuUmVhc29uEgwKBHRleHQYBCABKAkSFgoO",
-            "cmV0cnlfYWZ0ZXJfbXMYBSABKA0SDgoGaGVpZ2h0GAYgASgEEhAKCGNvbW1h",
-            "bmRzGAcgASgMEi4KBnJpZ2h0cxgIIAEoCzIeLmhvdHN0dWZmLmNsaWVudC5M",
-            "YWNraW5nUmlnaHRzImMKBlJlYXNvbhILCgdVTktOT1dOEAASDQoJVE9PX0xB",
-            "UkdFEAESDgoKT1ZFUkxPQURFRBACEg8KC1dJTkRPV19GVUxMEAMSDwoLQkFE",
-            "X1NFR01FTlQQBBILCgdFWFBJUkVEEAUiPQoNTGFja2luZ1JpZ2h0cxINCgVl",
-            "cG9jaBgBIAEoBBIOCgZkZW5pZWQYAiABKAgSDQoFZmluYWwYAyABKAgiagoM",
-            "UXVlcnlSZXF1ZXN0EgoKAmlkGAEgASgEEg0KBXF1ZXJ5GAIgASgMEhQKDGxl",
-            "YXN0X2hlaWdodBgDIAEoBBITCgtjaGVja3BvaW50cxgEIAEoDRIUCgxsYXRl",
-            "c3Rfbm9uY2UYBSABKAwilwEKCUtleVByb29mcxIpCgZwcm9vZnMYASADKAsy",
-            "GS5ob3RzdHVmZi5jbGllbnQuS2V5UHJvb2YSLQoEbGFjaxgCIAEoDjIfLmhv",
-            "dHN0dWZmLmNsaWVudC5LZXlQcm9vZnMuTGFjayIwCgRMYWNrEgsKB05PVEhJ",
-            "TkcQABIOCgpDSEVDS1BPSU5UEAESCwoHRU5UUklFUxACIr0BCghLZXlQcm9v",
-            "ZhINCgVlcG9jaBgBIAEoBBIOCgZoZWlnaHQYAiABKAQSDQoFYmxvY2sYAyAB",
-            "KAwSDQoFY291bnQYBCABKA0SLQoHZW50cmllcxgFIAMoCzIcLmhvdHN0dWZm",
-            "LmNsaWVudC5Qcm92ZW5FbnRyeRIRCglzaWduYXR1cmUYBiABKAwSMgoMc2ln",
-            "bmVkX3ZhbHVlGAcgASgLMhwuaG90c3R1ZmYuY2xpZW50LlNpZ25lZFZhbHVl",
-            "IisKC1NpZ25lZFZhbHVlEhIKBXZhbHVlGAEgASgMSACIAQFCCAoGX3ZhbHVl",
-            "ImgKC1Byb3ZlbkVudHJ5EhAKCHBvc2l0aW9uGAEgASgNEgsKA2tleRgCIAEo",
-            "DBISCgV2YWx1ZRgDIAEoDEgAiAEBEg4KBmRpZ2VzdBgEIAEoDBIMCgRwYXRo",
-            "GAUgAygMQggKBl92YWx1ZSLVAQoKUXVlcnlSZXBseRIKCgJpZBgBIAEoBBIO",
-            "CgZoZWlnaHQYAiABKAQSDgoGcmVzdWx0GAMgASgMEhEKCXNpZ25hdHVyZRgE",
-            "IAEoDBI0CgdvdXRjb21lGAUgASgOMiMuaG90c3R1ZmYuY2xpZW50LlF1ZXJ5",
-            "UmVwbHkuT3V0Y29tZRIVCg1sYXRlc3RfZGlnZXN0GAYgASgMIjsKB091dGNv",
-            "bWUSDAoIQU5TV0VSRUQQABIKCgZCRUhJTkQQARIKCgZGQUlMRUQQAhIKCgZE",
-            "RU5JRUQQAyI8CgxRdWVyeVJlcGxpZXMSLAoHcmVwbGllcxgBIAMoCzIbLmhv",
-            "dHN0dWZmLmNsaWVudC5RdWVyeVJlcGx5IjUKCVN1YnNjcmliZRIKCgJpZBgB",
-            "IAEoBBINCgV0b3BpYxgCIAEoDBINCgVhZnRlchgDIAEoBCI5CgRQdXNoEgoK",
-            "AmlkGAEgASgEEiUKBHBhZ2UYAiABKAsyFy5ob3RzdHVmZi5jbGllbnQuU2ln",
-            "bmVkInwKClB1c2hlZFBhZ2USDQoFZXBvY2gYASABKAQSDQoFdG9waWMYAiAB",
-            "KAwSDQoFYWZ0ZXIYAyABKAQSDgoGaGVpZ2h0GAQgASgEEgwKBHBhZ2UYBSAB",
-            "KAwSDwoHc2Vzc2lvbhgGIAEoDBISCgpoaXN0b3J5X2lkGAcgASgMImwKDVN0",
-            "YXR1c1JlcXVlc3QSCgoCaWQYASABKAQSFgoOaW5jbHVkZV9kaWdlc3QYAiAB",
-            "KAgSGAoQaW5jbHVkZV9ldmlkZW5jZRgDIAEoCBIdChVpbmNsdWRlX3BlbmRp",
-            "bmdfZXBvY2gYCiABKAgi/QkKC1N0YXR1c1JlcGx5EgoKAmlkGAEgASgEEgwK",
-            "BHZpZXcYAiABKAQSDgoGbGVhZGVyGAMgASgNEhgKEGNvbW1pdHRlZF9oZWln",
-            "aHQYBCABKAQSFwoPZXhlY3V0ZWRfaGVpZ2h0GAUgASgEEhMKC2xvY2tlZF92",
-            "aWV3GAYgASgEEhQKDGhpZ2hfcWNfdmlldxgHIAEoBBIUCgxwZWVyc19wcm92",
-            "ZW4YCCABKA0SGAoQcGVuZGluZ19jb21tYW5kcxgJIAEoBBIQCgh0aW1lb3V0",
-            "cxgKIAEoBBIOCgZibG9ja3MYCyABKAQSGQoRY29tbWFuZHNfZXhlY3V0ZWQY",
-            "DCABKAQSEgoKZHVwbGljYXRlcxgNIAEoBBIUCgxzdGF0ZV9kaWdlc3QYDiAB",
-            "KAwSDwoHdmVyc2lvbhgPIAEoCRIRCgl1cHRpbWVfbXMYECABKAQSEwoLY3B1",
-            "X3NlY29uZHMYESABKAESEQoJcnNzX2J5dGVzGBIgASgEEhMKC29wc19tZW1i",
-            "ZXJzGBMgASgNEhkKEWNoZWNrcG9pbnRfaGVpZ2h0GBQgASgEEhUKDW9sZGVz",
-            "dF9oZWlnaHQYFSABKAQSFgoOYmxvY2tzX2ZldGNoZWQYFiABKAQSGQoRc25h",
-            "cHNob3RzX2ZldGNoZWQYFyABKAQSFgoOZXZpZGVuY2VfY291bnQYGCABKA0S",
-            "EAoIZXZpZGVuY2UYGSADKAwSEwoLZGl2ZXJnZWRfYXQYHiABKAQSGAoQY3B1",
-            "X3VzZXJfc2Vjb25kcxgoIAEoARIWCg5yc3NfcGVha19ieXRlcxgpIAEoBBIT",
-            "CgtnY19wYXVzZV91cxgqIAEoBBIQCghnY19jb3VudBgrIAEoBBIXCg9hbGxv",
-            "Y2F0ZWRfYnl0ZXMYLCABKAQSFwoPcGVlcl9ieXRlc19zZW50GC0gASgEEhsK",
-            "E3BlZXJfYnl0ZXNfcmVjZWl2ZWQYLiABKAQSGQoRY2xpZW50X2J5dGVzX3Nl",
-            "bnQYLyABKAQSHQoVY2xpZW50X2J5dGVzX3JlY2VpdmVkGDAgASgEEg8KB2Zs",
-            "dXNoZXMYMSABKAQSFQoNcnVsZXNfdmVyc2lvbhg3IAEoDRIVCg1wZW5kaW5n",
-            "X2Vwb2NoGDggASgJEhUKDWRyb3BwZWRfZHJhZnQYOSABKAwSGwoTbGF0ZXN0",
-            "X3R5cGVkX2Zvcm1hdBg6IAEoDRINCgVlcG9jaBg8IAEoBBIUCgxvbmx5X2Zv",
-            "bGxvd3MYPSABKAgSDQoFZmxvb3IYPiABKAQSGQoRaGlnaGVzdF9jZXJ0aWZp",
-            "ZWQYPyABKAwSEwoLcmVtZW1iZXJpbmcYQCABKAgSEAoIc3RvcHBpbmcYQSAB",
-            "KAgSEQoJY29uZGl0aW9uGEIgASgNEhcKD3Nsb3dfdmFsaWRhdG9ycxhDIAMo",
-            "DRIQCghjbG9ja19tcxhEIAEoBBIRCglodW5nX2tpbmQYRiABKA0SEQoJaHVu",
-            "Z19uYW1lGEcgASgJEhMKC2h1bmdfbWVtYmVyGEggASgJEhMKC2h1bmdfaGVp",
-            "Z2h0GEkgASgEEjAKCGZpbmRpbmdzGEogAygLMh4uaG90c3R1ZmYuY2xpZW50",
-            "LlN0YXR1c0ZpbmRpbmcSFAoMZXF1aXZvY2F0b3JzGEsgAygNEhUKDXZhbHVl",
-            "X2hvbGRlcnMYWiADKA0SEgoKdmFsdWVfaG9zdBhbIAEoDCJZCg1TdGF0dXNG",
-            "aW5kaW5nEgwKBGNvZGUYASABKA0SEgoFdmFsdWUYAiABKBJIAIgBARISCgVs",
-            "aW1pdBgDIAEoEkgBiAEBQggKBl92YWx1ZUIICgZfbGltaXQiGwoKRXBvY2hC",
-            "ZWdhbhINCgVlcG9jaBgBIAEoBCIhChBIYW5kb3ZlcnNSZXF1ZXN0Eg0KBXNp",
-            "bmNlGAEgASgEIhwKCUhhbmRvdmVycxIPCgdlbmNvZGVkGAEgAygMIj4KDFBy",
-            "b3Bvc2VFcG9jaBIKCgJpZBgBIAEoBBIOCgZjaGFuZ2UYAiABKAwSEgoKd2l0",
-            "aGRyYXdhbBgDIAEoDCI/Cg1FcG9jaFByb3Bvc2VkEgoKAmlkGAEgASgEEg8K",
-            "B3Byb2JsZW0YAiABKAkSEQoJb2JzdGFjbGVzGAMgASgNIi0KDkFkZHJlc3NO",
-            "b3RpY2VzEgoKAmlkGAEgASgEEg8KB2VuY29kZWQYAiADKAwi/QEKDUJhY2t1",
-            "cFJlcXVlc3QSMQoEa2luZBgBIAEoDjIjLmhvdHN0dWZmLmNsaWVudC5CYWNr",
-            "dXBSZXF1ZXN0LktpbmQSDwoHc3ViamVjdBgCIAEoDBIOCgZudW1iZXIYAyAB",
-            "KAQSEAoIYXJndW1lbnQYBCABKAwihQEKBEtpbmQSDQoJQ0hBTExFTkdFEAAS",
-            "EAoMQVVUSEVOVElDQVRFEAESDgoKQ0hFQ0tQT0lOVBACEgwKCE1BTklGRVNU",
-            "EAMSCQoFQ0hVTksQBBIJCgVQQUdFUxAFEgoKBkJMT0NLUxAGEg0KCUNPTVBM",
-            "RVRFRBAHEg0KCUNIRUNLU1VNUxAIIi8KC0JhY2t1cFJlcGx5Eg0KBXBhcnRz",
-            "GAEgAygMEhEKCWlzX2RlbmllZBgCIAEoCEIaqgIXSG90U3R1ZmYuQ2xpZW50",
-            "UHJvdG9jb2xiBnByb3RvMw=="));
+            "A21hYxgGIAEoDBIPCgdpc190cmVlGAcgASgIEi0KBm9yaWdpbhgIIAEoCzId",
+            "LmhvdHN0dWZmLmNsaWVudC5TaWduZWRPcmlnaW5CEAoOX25leHRfcHJvcG9z",
+            "ZXIiPQoMU2lnbmVkT3JpZ2luEg8KB3RpbWVfbXMYASABKAQSDgoGbWVtYmVy",
+            "GAIgASgMEgwKBHZpZXcYAyABKAQiZwoLQmF0Y2hSZXN1bHQSFgoOZmlyc3Rf",
+            "c2VxdWVuY2UYASABKAQSDQoFY291bnQYAiABKA0SDwoHcmVzdWx0cxgDIAEo",
+            "DBIOCgZoZWlnaHQYBCABKAQSEAoIY29tbWFuZHMYBSABKAwiwAIKCFJlamVj",
+            "dGVkEhYKDmZpcnN0X3NlcXVlbmNlGAEgASgEEg0KBWNvdW50GAIgASgNEjAK",
+            "BnJlYXNvbhgDIAEoDjIgLmhvdHN0dWZmLmNsaWVudC5SZWplY3RlZC5SZWFz",
+            "b24SDAoEdGV4dBgEIAEoCRIWCg5yZXRyeV9hZnRlcl9tcxgFIAEoDRIOCgZo",
+            "ZWlnaHQYBiABKAQSEAoIY29tbWFuZHMYByABKAwSLgoGcmlnaHRzGAggASgL",
+            "Mh4uaG90c3R1ZmYuY2xpZW50LkxhY2tpbmdSaWdodHMiYwoGUmVhc29uEgsK",
+            "B1VOS05PV04QABINCglUT09fTEFSR0UQARIOCgpPVkVSTE9BREVEEAISDwoL",
+            "V0lORE9XX0ZVTEwQAxIPCgtCQURfU0VHTUVOVBAEEgsKB0VYUElSRUQQBSI9",
+            "Cg1MYWNraW5nUmlnaHRzEg0KBWVwb2NoGAEgASgEEg4KBmRlbmllZBgCIAEo",
+            "CBINCgVmaW5hbBgDIAEoCCJqCgxRdWVyeVJlcXVlc3QSCgoCaWQYASABKAQS",
+            "DQoFcXVlcnkYAiABKAwSFAoMbGVhc3RfaGVpZ2h0GAMgASgEEhMKC2NoZWNr",
+            "cG9pbnRzGAQgASgNEhQKDGxhdGVzdF9ub25jZRgFIAEoDCKXAQoJS2V5UHJv",
+            "b2ZzEikKBnByb29mcxgBIAMoCzIZLmhvdHN0dWZmLmNsaWVudC5LZXlQcm9v",
+            "ZhItCgRsYWNrGAIgASgOMh8uaG90c3R1ZmYuY2xpZW50LktleVByb29mcy5M",
+            "YWNrIjAKBExhY2sSCwoHTk9USElORxAAEg4KCkNIRUNLUE9JTlQQARILCgdF",
+            "TlRSSUVTEAIivQEKCEtleVByb29mEg0KBWVwb2NoGAEgASgEEg4KBmhlaWdo",
+            "dBgCIAEoBBINCgVibG9jaxgDIAEoDBINCgVjb3VudBgEIAEoDRItCgdlbnRy",
+            "aWVzGAUgAygLMhwuaG90c3R1ZmYuY2xpZW50LlByb3ZlbkVudHJ5EhEKCXNp",
+            "Z25hdHVyZRgGIAEoDBIyCgxzaWduZWRfdmFsdWUYByABKAsyHC5ob3RzdHVm",
+            "Zi5jbGllbnQuU2lnbmVkVmFsdWUiKwoLU2lnbmVkVmFsdWUSEgoFdmFsdWUY",
+            "ASABKAxIAIgBAUIICgZfdmFsdWUiaAoLUHJvdmVuRW50cnkSEAoIcG9zaXRp",
+            "b24YASABKA0SCwoDa2V5GAIgASgMEhIKBXZhbHVlGAMgASgMSACIAQESDgoG",
+            "ZGlnZXN0GAQgASgMEgwKBHBhdGgYBSADKAxCCAoGX3ZhbHVlItUBCgpRdWVy",
+            "eVJlcGx5EgoKAmlkGAEgASgEEg4KBmhlaWdodBgCIAEoBBIOCgZyZXN1bHQY",
+            "AyABKAwSEQoJc2lnbmF0dXJlGAQgASgMEjQKB291dGNvbWUYBSABKA4yIy5o",
+            "b3RzdHVmZi5jbGllbnQuUXVlcnlSZXBseS5PdXRjb21lEhUKDWxhdGVzdF9k",
+            "aWdlc3QYBiABKAwiOwoHT3V0Y29tZRIMCghBTlNXRVJFRBAAEgoKBkJFSElO",
+            "RBABEgoKBkZBSUxFRBACEgoKBkRFTklFRBADIjwKDFF1ZXJ5UmVwbGllcxIs",
+            "CgdyZXBsaWVzGAEgAygLMhsuaG90c3R1ZmYuY2xpZW50LlF1ZXJ5UmVwbHki",
+            "NQoJU3Vic2NyaWJlEgoKAmlkGAEgASgEEg0KBXRvcGljGAIgASgMEg0KBWFm",
+            "dGVyGAMgASgEIjkKBFB1c2gSCgoCaWQYASABKAQSJQoEcGFnZRgCIAEoCzIX",
+            "LmhvdHN0dWZmLmNsaWVudC5TaWduZWQifAoKUHVzaGVkUGFnZRINCgVlcG9j",
+            "aBgBIAEoBBINCgV0b3BpYxgCIAEoDBINCgVhZnRlchgDIAEoBBIOCgZoZWln",
+            "aHQYBCABKAQSDAoEcGFnZRgFIAEoDBIPCgdzZXNzaW9uGAYgASgMEhIKCmhp",
+            "c3RvcnlfaWQYByABKAwibAoNU3RhdHVzUmVxdWVzdBIKCgJpZBgBIAEoBBIW",
+            "Cg5pbmNsdWRlX2RpZ2VzdBgCIAEoCBIYChBpbmNsdWRlX2V2aWRlbmNlGAMg",
+            "ASgIEh0KFWluY2x1ZGVfcGVuZGluZ19lcG9jaBgKIAEoCCL9CQoLU3RhdHVz",
+            "UmVwbHkSCgoCaWQYASABKAQSDAoEdmlldxgCIAEoBBIOCgZsZWFkZXIYAyAB",
+            "KA0SGAoQY29tbWl0dGVkX2hlaWdodBgEIAEoBBIXCg9leGVjdXRlZF9oZWln",
+            "aHQYBSABKAQSEwoLbG9ja2VkX3ZpZXcYBiABKAQSFAoMaGlnaF9xY192aWV3",
+            "GAcgASgEEhQKDHBlZXJzX3Byb3ZlbhgIIAEoDRIYChBwZW5kaW5nX2NvbW1h",
+            "bmRzGAkgASgEEhAKCHRpbWVvdXRzGAogASgEEg4KBmJsb2NrcxgLIAEoBBIZ",
+            "ChFjb21tYW5kc19leGVjdXRlZBgMIAEoBBISCgpkdXBsaWNhdGVzGA0gASgE",
+            "EhQKDHN0YXRlX2RpZ2VzdBgOIAEoDBIPCgd2ZXJzaW9uGA8gASgJEhEKCXVw",
+            "dGltZV9tcxgQIAEoBBITCgtjcHVfc2Vjb25kcxgRIAEoARIRCglyc3NfYnl0",
+            "ZXMYEiABKAQSEwoLb3BzX21lbWJlcnMYEyABKA0SGQoRY2hlY2twb2ludF9o",
+            "ZWlnaHQYFCABKAQSFQoNb2xkZXN0X2hlaWdodBgVIAEoBBIWCg5ibG9ja3Nf",
+            "ZmV0Y2hlZBgWIAEoBBIZChFzbmFwc2hvdHNfZmV0Y2hlZBgXIAEoBBIWCg5l",
+            "dmlkZW5jZV9jb3VudBgYIAEoDRIQCghldmlkZW5jZRgZIAMoDBITCgtkaXZl",
+            "cmdlZF9hdBgeIAEoBBIYChBjcHVfdXNlcl9zZWNvbmRzGCggASgBEhYKDnJz",
+            "c19wZWFrX2J5dGVzGCkgASgEEhMKC2djX3BhdXNlX3VzGCogASgEEhAKCGdj",
+            "X2NvdW50GCsgASgEEhcKD2FsbG9jYXRlZF9ieXRlcxgsIAEoBBIXCg9wZWVy",
+            "X2J5dGVzX3NlbnQYLSABKAQSGwoTcGVlcl9ieXRlc19yZWNlaXZlZBguIAEo",
+            "BBIZChFjbGllbnRfYnl0ZXNfc2VudBgvIAEoBBIdChVjbGllbnRfYnl0ZXNf",
+            "cmVjZWl2ZWQYMCABKAQSDwoHZmx1c2hlcxgxIAEoBBIVCg1ydWxlc192ZXJz",
+            "aW9uGDcgASgNEhUKDXBlbmRpbmdfZXBvY2gYOCABKAkSFQoNZHJvcHBlZF9k",
+            "cmFmdBg5IAEoDBIbChNsYXRlc3RfdHlwZWRfZm9ybWF0GDogASgNEg0KBWVw",
+            "b2NoGDwgASgEEhQKDG9ubHlfZm9sbG93cxg9IAEoCBINCgVmbG9vchg+IAEo",
+            "BBIZChFoaWdoZXN0X2NlcnRpZmllZBg/IAEoDBITCgtyZW1lbWJlcmluZxhA",
+            "IAEoCBIQCghzdG9wcGluZxhBIAEoCBIRCgljb25kaXRpb24YQiABKA0SFwoP",
+            "c2xvd192YWxpZGF0b3JzGEMgAygNEhAKCGNsb2NrX21zGEQgASgEEhEKCWh1",
+            "bmdfa2luZBhGIAEoDRIRCglodW5nX25hbWUYRyABKAkSEwoLaHVuZ19tZW1i",
+            "ZXIYSCABKAkSEwoLaHVuZ19oZWlnaHQYSSABKAQSMAoIZmluZGluZ3MYSiAD",
+            "KAsyHi5ob3RzdHVmZi5jbGllbnQuU3RhdHVzRmluZGluZxIUCgxlcXVpdm9j",
+            "YXRvcnMYSyADKA0SFQoNdmFsdWVfaG9sZGVycxhaIAMoDRISCgp2YWx1ZV9o",
+            "b3N0GFsgASgMIlkKDVN0YXR1c0ZpbmRpbmcSDAoEY29kZRgBIAEoDRISCgV2",
+            "YWx1ZRgCIAEoEkgAiAEBEhIKBWxpbWl0GAMgASgSSAGIAQFCCAoGX3ZhbHVl",
+            "QggKBl9saW1pdCIbCgpFcG9jaEJlZ2FuEg0KBWVwb2NoGAEgASgEIiEKEEhh",
+            "bmRvdmVyc1JlcXVlc3QSDQoFc2luY2UYASABKAQiHAoJSGFuZG92ZXJzEg8K",
+            "B2VuY29kZWQYASADKAwiPgoMUHJvcG9zZUVwb2NoEgoKAmlkGAEgASgEEg4K",
+            "BmNoYW5nZRgCIAEoDBISCgp3aXRoZHJhd2FsGAMgASgMIj8KDUVwb2NoUHJv",
+            "cG9zZWQSCgoCaWQYASABKAQSDwoHcHJvYmxlbRgCIAEoCRIRCglvYnN0YWNs",
+            "ZXMYAyABKA0iLQoOQWRkcmVzc05vdGljZXMSCgoCaWQYASABKAQSDwoHZW5j",
+            "b2RlZBgCIAMoDCL9AQoNQmFja3VwUmVxdWVzdBIxCgRraW5kGAEgASgOMiMu",
+            "aG90c3R1ZmYuY2xpZW50LkJhY2t1cFJlcXVlc3QuS2luZBIPCgdzdWJqZWN0",
+            "GAIgASgMEg4KBm51bWJlchgDIAEoBBIQCghhcmd1bWVudBgEIAEoDCKFAQoE",
+            "S2luZBINCglDSEFMTEVOR0UQABIQCgxBVVRIRU5USUNBVEUQARIOCgpDSEVD",
+            "S1BPSU5UEAISDAoITUFOSUZFU1QQAxIJCgVDSFVOSxAEEgkKBVBBR0VTEAUS",
+            "CgoGQkxPQ0tTEAYSDQoJQ09NUExFVEVEEAcSDQoJQ0hFQ0tTVU1TEAgiLwoL",
+            "QmFja3VwUmVwbHkSDQoFcGFydHMYASADKAwSEQoJaXNfZGVuaWVkGAIgASgI",
+            "QhqqAhdIb3RTdHVmZi5DbGllbnRQcm90b2NvbGIGcHJvdG8z"));
       descriptor = pbr::FileDescriptor.FromGeneratedCode(descriptorData,
           new pbr::FileDescriptor[] { },
           new pbr::GeneratedClrTypeInfo(null, null, new pbr::GeneratedClrTypeInfo[] {
@@ -150,7 +152,8 @@ namespace HotStuff.ClientProtocol {
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.HistoryMark), global::HotStuff.ClientProtocol.HistoryMark.Parser, new[]{ "Ended", "Digest" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Refused), global::HotStuff.ClientProtocol.Refused.Parser, new[]{ "Reason", "Text" }, null, new[]{ typeof(global::HotStuff.ClientProtocol.Refused.Types.Reason) }, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Submit), global::HotStuff.ClientProtocol.Submit.Parser, new[]{ "Batch", "Retry", "TracedSequence", "TraceParent" }, null, null, null, null),
-            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Replies), global::HotStuff.ClientProtocol.Replies.Parser, new[]{ "Replica", "Batches", "Signature", "NextProposer", "Epoch", "Mac", "IsTree" }, new[]{ "NextProposer" }, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Replies), global::HotStuff.ClientProtocol.Replies.Parser, new[]{ "Replica", "Batches", "Signature", "NextProposer", "Epoch", "Mac", "IsTree", "Origin" }, new[]{ "NextProposer" }, null, null, null),
+            new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.SignedOrigin), global::HotStuff.ClientProtocol.SignedOrigin.Parser, new[]{ "TimeMs", "Member", "View" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.BatchResult), global::HotStuff.ClientProtocol.BatchResult.Parser, new[]{ "FirstSequence", "Count", "Results", "Height", "Commands" }, null, null, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.Rejected), global::HotStuff.ClientProtocol.Rejected.Parser, new[]{ "FirstSequence", "Count", "Reason", "Text", "RetryAfterMs", "Height", "Commands", "Rights" }, null, new[]{ typeof(global::HotStuff.ClientProtocol.Rejected.Types.Reason) }, null, null),
             new pbr::GeneratedClrTypeInfo(typeof(global::HotStuff.ClientProtocol.LackingRights), global::HotStuff.ClientProtocol.LackingRights.Parser, new[]{ "Epoch", "Denied", "Final" }, null, null, null, null),
@@ -3473,6 +3476,7 @@ namespace HotStuff.ClientProtocol {
       epoch_ = other.epoch_;
       mac_ = other.mac_;
       isTree_ = other.isTree_;
+      origin_ = other.origin_ != null ? other.origin_.Clone() : null;
       _unknownFields = pb::UnknownFieldSet.Clone(other._unknownFields);
     }
 
@@ -3592,6 +3596,21 @@ namespace HotStuff.ClientProtocol {
       }
     }
 
+    /// <summary>Field number for the "origin" field.</summary>
+    public const int OriginFieldNumber = 8;
+    private global::HotStuff.ClientProtocol.SignedOrigin origin_;
+    /// <summary>
+    /// from typed format 6, for one batch with receipts; the signature covers it (Origin.Extend)
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public global::HotStuff.ClientProtocol.SignedOrigin Origin {
+      get { return origin_; }
+      set {
+        origin_ = value;
+      }
+    }
+
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public override bool Equals(object other) {
@@ -3614,6 +3633,7 @@ namespace HotStuff.ClientProtocol {
       if (Epoch != other.Epoch) return false;
       if (Mac != other.Mac) return false;
       if (IsTree != other.IsTree) return false;
+      if (!object.Equals(Origin, other.Origin)) return false;
       return Equals(_unknownFields, other._unknownFields);
     }
 
@@ -3628,6 +3648,7 @@ namespace HotStuff.ClientProtocol {
       if (Epoch != 0UL) hash ^= Epoch.GetHashCode();
       if (Mac.Length != 0) hash ^= Mac.GetHashCode();
       if (IsTree != false) hash ^= IsTree.GetHashCode();
+      if (origin_ != null) hash ^= Origin.GetHashCode();
       if (_unknownFields != null) {
         hash ^= _unknownFields.GetHashCode();
       }
@@ -3671,6 +3692,10 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(56);
         output.WriteBool(IsTree);
       }
+      if (origin_ != null) {
+        output.WriteRawTag(66);
+        output.WriteMessage(Origin);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(output);
       }
@@ -3706,6 +3731,10 @@ namespace HotStuff.ClientProtocol {
         output.WriteRawTag(56);
         output.WriteBool(IsTree);
       }
+      if (origin_ != null) {
+        output.WriteRawTag(66);
+        output.WriteMessage(Origin);
+      }
       if (_unknownFields != null) {
         _unknownFields.WriteTo(ref output);
       }
@@ -3734,6 +3763,9 @@ namespace HotStuff.ClientProtocol {
       }
       if (IsTree != false) {
         size += 1 + 1;
+      }
+      if (origin_ != null) {
+        size += 1 + pb::CodedOutputStream.ComputeMessageSize(Origin);
       }
       if (_unknownFields != null) {
         size += _unknownFields.CalculateSize();
@@ -3765,6 +3797,12 @@ namespace HotStuff.ClientProtocol {
       }
       if (other.IsTree != false) {
         IsTree = other.IsTree;
+      }
+      if (other.origin_ != null) {
+        if (origin_ == null) {
+          Origin = new global::HotStuff.ClientProtocol.SignedOrigin();
+        }
+        Origin.MergeFrom(other.Origin);
       }
       _unknownFields = pb::UnknownFieldSet.MergeFrom(_unknownFields, other._unknownFields);
     }
@@ -3811,6 +3849,13 @@ namespace HotStuff.ClientProtocol {
           }
           case 56: {
             IsTree = input.ReadBool();
+            break;
+          }
+          case 66: {
+            if (origin_ == null) {
+              Origin = new global::HotStuff.ClientProtocol.SignedOrigin();
+            }
+            input.ReadMessage(Origin);
             break;
           }
         }
@@ -3860,6 +3905,294 @@ namespace HotStuff.ClientProtocol {
             IsTree = input.ReadBool();
             break;
           }
+          case 66: {
+            if (origin_ == null) {
+              Origin = new global::HotStuff.ClientProtocol.SignedOrigin();
+            }
+            input.ReadMessage(Origin);
+            break;
+          }
+        }
+      }
+    }
+    #endif
+
+  }
+
+  [global::System.Diagnostics.DebuggerDisplayAttribute("{ToString(),nq}")]
+  internal sealed partial class SignedOrigin : pb::IMessage<SignedOrigin>
+  #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+      , pb::IBufferMessage
+  #endif
+  {
+    private static readonly pb::MessageParser<SignedOrigin> _parser = new pb::MessageParser<SignedOrigin>(() => new SignedOrigin());
+    private pb::UnknownFieldSet _unknownFields;
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public static pb::MessageParser<SignedOrigin> Parser { get { return _parser; } }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public static pbr::MessageDescriptor Descriptor {
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[10]; }
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    pbr::MessageDescriptor pb::IMessage.Descriptor {
+      get { return Descriptor; }
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public SignedOrigin() {
+      OnConstruction();
+    }
+
+    partial void OnConstruction();
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public SignedOrigin(SignedOrigin other) : this() {
+      timeMs_ = other.timeMs_;
+      member_ = other.member_;
+      view_ = other.view_;
+      _unknownFields = pb::UnknownFieldSet.Clone(other._unknownFields);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public SignedOrigin Clone() {
+      return new SignedOrigin(this);
+    }
+
+    /// <summary>Field number for the "time_ms" field.</summary>
+    public const int TimeMsFieldNumber = 1;
+    private ulong timeMs_;
+    /// <summary>
+    /// the block's time as Unix time
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public ulong TimeMs {
+      get { return timeMs_; }
+      set {
+        timeMs_ = value;
+      }
+    }
+
+    /// <summary>Field number for the "member" field.</summary>
+    public const int MemberFieldNumber = 2;
+    private pb::ByteString member_ = pb::ByteString.Empty;
+    /// <summary>
+    /// 32 bytes, the id of the session's member; zeros on chains without authorities
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public pb::ByteString Member {
+      get { return member_; }
+      set {
+        member_ = pb::ProtoPreconditions.CheckNotNull(value, "value");
+      }
+    }
+
+    /// <summary>Field number for the "view" field.</summary>
+    public const int ViewFieldNumber = 3;
+    private ulong view_;
+    /// <summary>
+    /// BatchResults.Settled
+    /// </summary>
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public ulong View {
+      get { return view_; }
+      set {
+        view_ = value;
+      }
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public override bool Equals(object other) {
+      return Equals(other as SignedOrigin);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public bool Equals(SignedOrigin other) {
+      if (ReferenceEquals(other, null)) {
+        return false;
+      }
+      if (ReferenceEquals(other, this)) {
+        return true;
+      }
+      if (TimeMs != other.TimeMs) return false;
+      if (Member != other.Member) return false;
+      if (View != other.View) return false;
+      return Equals(_unknownFields, other._unknownFields);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public override int GetHashCode() {
+      int hash = 1;
+      if (TimeMs != 0UL) hash ^= TimeMs.GetHashCode();
+      if (Member.Length != 0) hash ^= Member.GetHashCode();
+      if (View != 0UL) hash ^= View.GetHashCode();
+      if (_unknownFields != null) {
+        hash ^= _unknownFields.GetHashCode();
+      }
+      return hash;
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public override string ToString() {
+      return pb::JsonFormatter.ToDiagnosticString(this);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public void WriteTo(pb::CodedOutputStream output) {
+    #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+      output.WriteRawMessage(this);
+    #else
+      if (TimeMs != 0UL) {
+        output.WriteRawTag(8);
+        output.WriteUInt64(TimeMs);
+      }
+      if (Member.Length != 0) {
+        output.WriteRawTag(18);
+        output.WriteBytes(Member);
+      }
+      if (View != 0UL) {
+        output.WriteRawTag(24);
+        output.WriteUInt64(View);
+      }
+      if (_unknownFields != null) {
+        _unknownFields.WriteTo(output);
+      }
+    #endif
+    }
+
+    #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    void pb::IBufferMessage.InternalWriteTo(ref pb::WriteContext output) {
+      if (TimeMs != 0UL) {
+        output.WriteRawTag(8);
+        output.WriteUInt64(TimeMs);
+      }
+      if (Member.Length != 0) {
+        output.WriteRawTag(18);
+        output.WriteBytes(Member);
+      }
+      if (View != 0UL) {
+        output.WriteRawTag(24);
+        output.WriteUInt64(View);
+      }
+      if (_unknownFields != null) {
+        _unknownFields.WriteTo(ref output);
+      }
+    }
+    #endif
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public int CalculateSize() {
+      int size = 0;
+      if (TimeMs != 0UL) {
+        size += 1 + pb::CodedOutputStream.ComputeUInt64Size(TimeMs);
+      }
+      if (Member.Length != 0) {
+        size += 1 + pb::CodedOutputStream.ComputeBytesSize(Member);
+      }
+      if (View != 0UL) {
+        size += 1 + pb::CodedOutputStream.ComputeUInt64Size(View);
+      }
+      if (_unknownFields != null) {
+        size += _unknownFields.CalculateSize();
+      }
+      return size;
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public void MergeFrom(SignedOrigin other) {
+      if (other == null) {
+        return;
+      }
+      if (other.TimeMs != 0UL) {
+        TimeMs = other.TimeMs;
+      }
+      if (other.Member.Length != 0) {
+        Member = other.Member;
+      }
+      if (other.View != 0UL) {
+        View = other.View;
+      }
+      _unknownFields = pb::UnknownFieldSet.MergeFrom(_unknownFields, other._unknownFields);
+    }
+
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    public void MergeFrom(pb::CodedInputStream input) {
+    #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+      input.ReadRawMessage(this);
+    #else
+      uint tag;
+      while ((tag = input.ReadTag()) != 0) {
+      if ((tag & 7) == 4) {
+        // Abort on any end group tag.
+        return;
+      }
+      switch(tag) {
+          default:
+            _unknownFields = pb::UnknownFieldSet.MergeFieldFrom(_unknownFields, input);
+            break;
+          case 8: {
+            TimeMs = input.ReadUInt64();
+            break;
+          }
+          case 18: {
+            Member = input.ReadBytes();
+            break;
+          }
+          case 24: {
+            View = input.ReadUInt64();
+            break;
+          }
+        }
+      }
+    #endif
+    }
+
+    #if !GOOGLE_PROTOBUF_REFSTRUCT_COMPATIBILITY_MODE
+    [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
+    [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
+    void pb::IBufferMessage.InternalMergeFrom(ref pb::ParseContext input) {
+      uint tag;
+      while ((tag = input.ReadTag()) != 0) {
+      if ((tag & 7) == 4) {
+        // Abort on any end group tag.
+        return;
+      }
+      switch(tag) {
+          default:
+            _unknownFields = pb::UnknownFieldSet.MergeFieldFrom(_unknownFields, ref input);
+            break;
+          case 8: {
+            TimeMs = input.ReadUInt64();
+            break;
+          }
+          case 18: {
+            Member = input.ReadBytes();
+            break;
+          }
+          case 24: {
+            View = input.ReadUInt64();
+            break;
+          }
         }
       }
     }
@@ -3882,7 +4215,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[10]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[11]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -4240,7 +4573,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[11]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[12]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -4735,7 +5068,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[12]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[13]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -5019,7 +5352,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[13]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[14]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -5377,7 +5710,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[14]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[15]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -5628,7 +5961,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[15]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[16]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -6058,7 +6391,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[16]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[17]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -6270,7 +6603,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[17]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[18]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -6628,7 +6961,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[18]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[19]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -7047,7 +7380,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[19]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[20]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -7237,7 +7570,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[20]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[21]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -7518,7 +7851,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[21]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[22]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -7765,7 +8098,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[22]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[23]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -8200,7 +8533,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[23]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[24]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -8509,7 +8842,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[24]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[25]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -10806,7 +11139,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[25]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[26]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -11116,7 +11449,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[26]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[27]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -11317,7 +11650,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[27]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[28]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -11521,7 +11854,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[28]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[29]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -11714,7 +12047,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[29]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[30]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -11995,7 +12328,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[30]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[31]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -12276,7 +12609,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[31]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[32]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -12506,7 +12839,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[32]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[33]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -12865,7 +13198,7 @@ namespace HotStuff.ClientProtocol {
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
     public static pbr::MessageDescriptor Descriptor {
-      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[33]; }
+      get { return global::HotStuff.ClientProtocol.ClientReflection.Descriptor.MessageTypes[34]; }
     }
 
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
@@ -13082,4 +13415,4 @@ namespace HotStuff.ClientProtocol {
 }
 
 #endregion Designer generated code
-// 546eaa07236be127fda22474e8f6d8c719ecb2034a76f29cc2bd2ac90b68b8d1 src/HotStuff.Client/ClientProtocol/proto/client.proto
+// 4fddb4784401d5195489a2d21eb0c7f901736d8448ea7f9ffa39ce19e76063fc src/HotStuff.Client/ClientProtocol/proto/client.proto

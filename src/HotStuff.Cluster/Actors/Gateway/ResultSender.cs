@@ -38,14 +38,14 @@ internal sealed class ResultSender(SigningScope scope, ChainFormat format, IRepl
         var areMarked = recipients.TrueForAll(connection => connection.MarksReceipts);
         var byReceipts = results.ToLookup(batch => areMarked ? batch.MarkedBatch is not null : _clients.NeedsReceiptsIfUnmarked);
         foreach (var frame in Frames(byReceipts[false], int.MaxValue))
-            SendFrame(frame, recipients, isForReceipts: false, tree: null);
+            SendFrame(frame, recipients, isForReceipts: false, tree: null, origin: null);
 
         // Without trees, each command with a receipt is a batch, and a signature for each would cost too much.
         var hasTrees = areMarked && _format.HasReceiptTrees;
         foreach (var frame in Frames(byReceipts[true], hasTrees ? 1 : ReceiptDigests.MaxPerSignature))
         {
             var tree = hasTrees && frame[0].MarkedBatch is { Count: > 1 } batch ? new ReceiptTree(batch, frame[0]) : null;
-            SendFrame(frame, recipients, isForReceipts: true, tree);
+            SendFrame(frame, recipients, isForReceipts: true, tree, hasTrees ? frame[0].Execution?.Origin : null);
         }
     }
 
@@ -69,9 +69,11 @@ internal sealed class ResultSender(SigningScope scope, ChainFormat format, IRepl
             yield return frame;
     }
 
-    private void SendFrame(List<BatchResults> frame, List<ClientConnection> recipients, bool isForReceipts, ReceiptTree? tree)
+    private void SendFrame(
+        List<BatchResults> frame, List<ClientConnection> recipients, bool isForReceipts, ReceiptTree? tree, Origin? origin)
     {
-        var statement = _scope.Bind(_clients.StatementOf(_scope.Chain, Epoch, _signer.Replica, frame, tree));
+        var reply = _clients.StatementOf(_scope.Chain, Epoch, _signer.Replica, frame, tree);
+        var statement = _scope.Bind(origin?.Extend(reply, frame[0].Settled) ?? reply);
         Signature? signature = null;
         foreach (var connection in recipients)
         {
@@ -81,6 +83,7 @@ internal sealed class ResultSender(SigningScope scope, ChainFormat format, IRepl
             var replies = WireValues.ToWire(_signer.Replica, Epoch, frame, key is null ? signature!.Value : Signature.None, NextProposer);
             replies.Mac = key?.MacOf(statement) ?? ByteString.Empty;
             replies.IsTree = tree is not null;
+            replies.Origin = origin is null ? null : WireValues.ToWire(origin, frame[0].Settled);
             connection.TrySendResults(replies);
         }
 

@@ -35,6 +35,11 @@ internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Act
     {
         foreach (var block in committed)
         {
+            // A closing block, like a checkpoint, may have been committed by descendants that this replica does not see.
+            if (EpochChange.In(block) is not null)
+                setup.State.UnbrokenFrom = Origin.MaxView;
+            else if (block.View != block.Justify.View.Next || setup.State.UnbrokenFrom == Origin.MaxView)
+                setup.State.UnbrokenFrom = block.View;
             // The block was replayed from the store, or a fetched snapshot covers it.
             if (block.Height <= Queued)
                 continue;
@@ -50,6 +55,7 @@ internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Act
     {
         _blocks.Clear();
         _skipped = Height.Genesis;
+        setup.State.UnbrokenFrom = Origin.MaxView;
     }
 
     public void Execute()

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using HotStuff.Client;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -61,11 +62,16 @@ internal sealed class VerifyCommand : HostCommand
         Console.WriteLine("proven: the replicas executed this command");
         Print("chain", $"{genesis.Chain} ({genesis.ChainId})");
         Print("height", $"{proven.Height.Number}");
+        if (proven.Time is { } time)
+            Print("time", time.ToString(ReceiptFile.TimeFormat, CultureInfo.InvariantCulture));
+        if (proven.Member is { } member)
+            Print("member", $"{member.Name} ({member.Id})");
         foreach (var (what, text) in words)
             Print(what, text);
         Print("session", proven.Client.ToHex());
         Print("client", $"{proven.Client}, command {proven.Sequence}");
-        Print("signed by", SignersOf(genesis.NamesIn(latest), proven.Signers, proven.Epoch));
+        var many = proven.SignedIn.Limits.Format.HasLastingReceipts ? "a quorum" : "f+1";
+        Print("signed by", SignersOf(genesis.NamesIn(latest), proven.Signers, proven.Epoch, many));
     }
 
     private static void Print(Genesis genesis, ProvenValue proven)
@@ -77,7 +83,7 @@ internal sealed class VerifyCommand : HostCommand
         if (proven.Value is { } value)
             Print("value", Exact.Word(value.Span));
         var latest = LatestEpoch(genesis, proven.Epoch, proven.Proof.Content.Handovers);
-        Print("signed by", SignersOf(genesis.NamesIn(latest), proven.Signers, proven.Epoch));
+        Print("signed by", SignersOf(genesis.NamesIn(latest), proven.Signers, proven.Epoch, "f+1"));
     }
 
     private static void Print(string what, string text) => Console.WriteLine($"  {what,-11}{text}");
@@ -85,6 +91,6 @@ internal sealed class VerifyCommand : HostCommand
     private static EpochConfiguration LatestEpoch(Genesis genesis, Epoch signed, IReadOnlyList<Handover> verified) =>
         ProofChecks.FindEpochs(genesis, genesis.ChainId, signed, verified, out var problem)?.Latest ?? throw new ProblemException(problem);
 
-    private static string SignersOf(OwnerNames names, IReadOnlyList<ReplicaId> signers, Epoch epoch) =>
-        $"{names.Labels(signers)}: f+1 of the replicas of epoch {epoch.Number}";
+    private static string SignersOf(OwnerNames names, IReadOnlyList<ReplicaId> signers, Epoch epoch, string many) =>
+        $"{names.Labels(signers)}: {many} of the replicas of epoch {epoch.Number}";
 }

@@ -62,12 +62,12 @@ internal sealed class JsonFields(string file, string prefix, JsonElement element
             : throw Problem(key, Describe(value), $"{allowed.Min} to {allowed.Max}");
     }
 
-    public long Long(string key, long min)
+    public long Long(string key, long min, long max = long.MaxValue)
     {
         var value = Required(key);
-        return value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out var number) && number >= min
+        return value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out var number) && number >= min && number <= max
             ? number
-            : throw Problem(key, Describe(value), $"{min} and more");
+            : throw Problem(key, Describe(value), max == long.MaxValue ? $"{min} and more" : $"{min} to {max}");
     }
 
     public string Text(string key)

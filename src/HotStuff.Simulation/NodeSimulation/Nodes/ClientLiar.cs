@@ -156,7 +156,9 @@ internal sealed class ClientLiar
             var digest = sent is null
                 ? BatchResults.ReceiptsOf(results)
                 : ReceiptDigests.OfList([new ReceiptTree(sent, results[0]).Digest]);
-            var statement = _scope.Bind(SignedBytes.Reply(_chain, _epoch, _signer.Replica, _client, digest));
+            var reply = SignedBytes.Reply(_chain, _epoch, _signer.Replica, _client, digest);
+            var (origin, settled) = WireValues.OriginOf(replies.Origin);
+            var statement = _scope.Bind(origin?.Extend(reply, settled) ?? reply);
             (replies.IsTree, replies.Mac) = (sent is not null, ByteString.Empty);
             replies.Signature = ByteString.CopyFrom(_signer.Sign(statement).Bytes.Span);
         }

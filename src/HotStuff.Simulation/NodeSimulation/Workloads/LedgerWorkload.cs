@@ -19,6 +19,7 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
     private readonly List<long> _reminders = [];
     private readonly List<Posting> _followed = [];
     private readonly List<Change> _feed = [];
+    private readonly List<(Receipt Receipt, Block? Block)> _receipts = [];
     private List<Posting> _postings = [];
     private long _lastId;
     private int? _version;
@@ -73,8 +74,22 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
         var ledger = new LedgerVersion2();
         new ExportCheck(World).Verify(ledger, _feed, postings);
         VerifyGarbageIsNotStored(ledger);
+        VerifyReceipts();
         if (_followed.Zip(postings).FirstOrDefault(pair => pair.First != pair.Second) is ({ } followed, var posting))
             World.Fail(Checks.ChangesInOrder, $"the subscriber got {followed} in place of {posting}");
+    }
+
+    /// <summary>With the final epochs, a receipt is valid exactly if the chain has kept its block, and the epoch that has signed.</summary>
+    private void VerifyReceipts()
+    {
+        var recent = World.Genesis.Trusting(World.Operator.Validators.First(node => !node.IsByzantine).Drive.Blocks.Handovers);
+        foreach (var (receipt, block) in _receipts.Where(one => one.Receipt.Content.Origin is not null))
+        {
+            var isKept = block is not null && World.Chain.Find(block.Height)?.Id == block.Id;
+            if (receipt.Verify(recent, out var problem) is null ? isKept && block!.Epoch == receipt.Content.Epoch : !isKept)
+                World.Fail(Checks.ProofsAreTrue, $"the receipt of the {(isKept ? "kept" : "lost")} {block} is misjudged: {problem}");
+            World.Count(isKept ? "lasting receipts" : "lost receipts");
+        }
     }
 
     public override (Func<Task> Allowed, Func<Task>[] Forbidden) RequestsOf(SimulatedClient tenant)
@@ -189,6 +204,7 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
         async Task<Posting> SendWithReceiptAsync()
         {
             var (posting, receipt) = await client.Typed.SendWithReceiptAsync(command, key);
+            _receipts.Add((receipt, World.Chain.Find(receipt.Content.Height)));
             var proven = Receipt.Read(receipt.ToJson()).Verify(World.Genesis, out var problem);
             if (proven is null || ProvenRequest.TryRead(proven) is not { } request
                 || TypedJson.ReadLeniently<Posting>(request.Answer.Span) != posting
@@ -212,6 +228,7 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
 
         var (statement, receipt) = await client.Typed.ReadWithReceiptAsync(query);
         _history.Answered(read, statement);
+        _receipts.Add((receipt, World.Chain.Find(receipt.Content.Height)));
         if (receipt.Verify(World.Genesis, out var problem) is not { } proven
             || ProvenRequest.TryRead(proven)?.IsQuery<GetStatement, Statement>(out var asked, out var told) != true
             || (asked, told) != (query, statement))

@@ -90,6 +90,9 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     /// <summary>The height that the replica reports.</summary>
     public Height Height { get; set; } = new(7);
 
+    /// <summary>The time and the member that the replica signs for a receipt, if its epoch has lasting ones.</summary>
+    public Origin Origin { get; set; } = new(DateTimeOffset.UnixEpoch.AddYears(60), default);
+
     /// <summary>Batches that clients sent here.</summary>
     public IReadOnlyCollection<CommandBatch> Received => _received;
 
@@ -258,7 +261,8 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
 
     public ValueTask DisposeAsync() => _listener?.DisposeAsync() ?? ValueTask.CompletedTask;
 
-    private BatchResults ResultsOf(CommandBatch batch) => OnExecuted?.Invoke(batch) ?? Results.Of(batch, Apply, Height);
+    private BatchResults ResultsOf(CommandBatch batch) =>
+        OnExecuted?.Invoke(batch) ?? Results.Of(batch, Apply, Height, origin: Chain.Latest.Limits.Format.HasLastingReceipts ? Origin : null);
 
     private void Reply(ClientConnection client, params BatchResults[] batch)
     {

@@ -6,12 +6,12 @@ namespace HotStuff.Client.Tests.Support;
 internal static class Results
 {
     /// <summary>Results of a batch in which every command ran.</summary>
-    public static BatchResults Of(CommandBatch batch, Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> apply, Height height = default, Digest? commands = null)
+    public static BatchResults Of(CommandBatch batch, Func<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>> apply, Height height = default, Digest? commands = null, Origin? origin = null)
     {
         var encoded = new ArrayBufferWriter<byte>();
         foreach (var command in batch)
             Append(encoded, CommandStatus.Executed, apply(command).Span);
-        return BatchResults.TryRead(batch.Client, batch.FirstSequence, batch.Count, encoded.WrittenMemory, ExecutionOf(batch, height, commands))!;
+        return BatchResults.TryRead(batch.Client, batch.FirstSequence, batch.Count, encoded.WrittenMemory, ExecutionOf(batch, height, commands, origin))!;
     }
 
     /// <summary>Results of a batch in which all commands have the same status.</summary>
@@ -31,8 +31,8 @@ internal static class Results
         return BatchResults.TryRead(client, sequence, 1, encoded.WrittenMemory)!;
     }
 
-    private static Execution? ExecutionOf(CommandBatch batch, Height height, Digest? commands) =>
-        batch.IsSigned ? new Execution(height, commands ?? batch.BodyDigest) : null;
+    private static Execution? ExecutionOf(CommandBatch batch, Height height, Digest? commands, Origin? origin = null) =>
+        batch.IsSigned ? new Execution(height, commands ?? batch.BodyDigest, origin) : null;
 
     private static void Append(ArrayBufferWriter<byte> encoded, CommandStatus status, ReadOnlySpan<byte> result)
     {

@@ -216,6 +216,29 @@ public sealed class ExecutorActorTests : ActorTests
     }
 
     [Fact]
+    public void A_result_is_settled_from_its_own_view_unless_its_commit_has_skipped_a_view_in_which_a_fork_may_be_certified()
+    {
+        var (actor, blocks) = (Start(), new List<Block>());
+        foreach (var (index, view) in new long[] { 1, 2, 3, 6, 7 }.Index())
+        {
+            // An odd expiry asks for receipts.
+            var batch = CommandBatch.Create(TestValidators.Four.Genesis.ChainId, TestValidators.Session(7), index + 1, new Height(20_063), [new byte[1]]);
+            var justify = blocks is [.., var parent] ? TestValidators.Four.Certify(parent) : Block.GenesisCertificate(TestValidators.Four.Genesis.ChainId);
+            blocks.Add(TestValidators.Four.CreateBlock(view, index + 1, justify, [batch]));
+        }
+
+        Assert.Equal([1, 2], SettledAfter(new Effect.Commit([.. blocks[..2]])));
+        Assert.Equal([6, 6, 7], SettledAfter(new Effect.Commit([.. blocks[2..]])));
+        Assert.Equal([7], SettledAfter(new ExecutorActor.LookUpResults(blocks[2].Batches[0])));
+
+        long[] SettledAfter(object message)
+        {
+            actor.Tell(message, TestActor);
+            return [.. ExpectMsg<ExecutorActor.Executed>().Results.Select(results => results.Settled.Number)];
+        }
+    }
+
+    [Fact]
     public void The_executor_reports_the_highest_executed_sequence_number_of_a_client()
     {
         var actor = Start();
