@@ -20,6 +20,7 @@ close_books() {
   succeeds auditor hotstuff inspect "$work/vault/last.backup" --genesis genesis.json --program "$work/opt/$ledger/Settlement" --export state
   check_verifiers
   verify_receipts
+  verify_kept_receipts
   # An archive is about a second behind, and a node completes it when it stops.
   stop alpha
   copy_archives "${observers[@]}" "${members[@]:1}" alpha

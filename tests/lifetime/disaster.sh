@@ -49,10 +49,12 @@ event_restore() {
 lose_validators() {
   pay alpha "${members[1]}"
   least_height=$(jq .receipt.height <<< "$said")
+  file_receipt
   eventually 'an archive has that payment' is_archived
   drill
   $keeps_observers || begin_lost_epoch
   wait_for_payments
+  read_with_receipt
   if $keeps_observers; then
     pay alpha "${members[1]}"
     least_height=$(jq .receipt.height <<< "$said")
@@ -73,6 +75,8 @@ drill() {
 # No copy has this epoch, so the salvage uses its number again. The hostile member keeps its disk.
 begin_lost_epoch() {
   step 'an epoch begins that no copy has'
+  # The copies are not updated any more, so the restore loses this read.
+  read_with_receipt
   draft alpha --sessions $((9000 + epoch))
   approve "${members[@]}"
   succeeds "$holder" hotstuff epoch submit "$draft_file" --genesis genesis.json --wait 120s
@@ -106,6 +110,7 @@ combine_copies() {
   succeeds "$keeper" hotstuff restore "$work/vault/last.backup" "${archives[@]}" "${options[@]}" --genesis genesis.json --save latest.backup
   announcement=$(found_in_said '(The chain will continue from block [^.]*)')
   (($(kept_height) >= least_height)) || fail "the restore gives up height $least_height, which has survived: $said"
+  lose_receipts_above "$(kept_height)"
   note restored "\"height\":$(kept_height)"
   step "$announcement"
   as "$keeper" find . -maxdepth 1 -name 'data-of-*' -exec rm -r {} +

@@ -38,7 +38,9 @@ begin_business() {
   first_payment=$(jq -r .answer.id <<< "$said") first_cents=$last_cents
   jq .receipt <<< "$said" | as alpha tee receipt.json > /dev/null
   send receipt.json alpha auditor
+  keep_receipt_of_epoch
   admit_sleeper
+  keep_receipt_of_epoch
 }
 
 upgrade() {
@@ -78,6 +80,8 @@ upgrade_owner() {
 adopt_new_terms() {
   step 'move to the formats of this build'
   change_epoch --typed-format 6 --list-owners --machine settlement --response-quota 1GiB --state-machine-version 2
+  first_lasting_epoch=$epoch
+  keep_receipt_of_epoch
 }
 
 # The commands of full blocks are disseminated separately, which must work between the release and this build.

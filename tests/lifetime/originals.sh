@@ -19,7 +19,7 @@ note_originals() {
 event_retire() {
   local owner
   for owner in "${members[@]}"; do
-    [[ " ${founders[*]} " != *" $owner "* ]] || [ -n "${authority[$owner]:-}" ] || event_key "$owner"
+    [[ " ${founders[*]} " != *" $owner "* ]] || [ -n "${authority[$owner]:-}" ] || run_event "key:$owner"
   done
   step 'no original key, address or data directory is in use'
   succeeds alpha hotstuff epoch status --genesis genesis.json --out present.json

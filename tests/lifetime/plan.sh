@@ -35,4 +35,5 @@ run_event() {
   "event_${words[0]}" "${words[@]:1}"
   check_traits
   wait_for_payments
+  keep_receipt_of_epoch
 }
