@@ -50,7 +50,6 @@ public sealed class Ledger : TypedStateMachine
         Save(theirs with { Cents = theirs.Cents + pay.Cents });
         Save(ours with { Cents = ours.Cents - pay.Cents });
 
-        // A receipt shows the result, but neither the caller nor the time, so the result has both.
         var payment = new Payment(NewId(), Now, Company, theirs.Company, pay.Cents);
         return _payments[payment.Id] = payment;
     }

@@ -5,7 +5,9 @@ using Settlement;
 
 if (args is ["reports", .. var settings])
 {
-    await Reports.RunAsync(settings);
+    var reports = Host.CreateApplicationBuilder(["--hostBuilder:reloadConfigOnChange=false", .. settings]);
+    reports.Services.AddTypedClient().AddSubscriber<Reports>();
+    await reports.Build().RunAsync();
     return;
 }
 

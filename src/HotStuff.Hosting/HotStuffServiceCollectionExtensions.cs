@@ -81,6 +81,21 @@ public static class HotStuffServiceCollectionExtensions
         return AddTypesOf(typeof(TStateMachine), services);
     }
 
+    /// <summary>Keeps a subscriber's copy up to date. The host needs <c>AddTypedReplica</c> or <c>AddTypedClient</c>.</summary>
+    /// <remarks>A subscriber that fails is logged and retried, and degrades the host's health. It never stops the host.</remarks>
+    /// <typeparam name="TSubscriber">It is a scoped service, unless the host registers it otherwise.</typeparam>
+    public static IServiceCollection AddSubscriber<TSubscriber>(this IServiceCollection services)
+        where TSubscriber : class, ISubscriber
+    {
+        ArgumentNullException.ThrowIfNull(services);
+        if (services.Any(service => service.ServiceType == typeof(SubscriberCalls<TSubscriber>)))
+            return services;
+        services.AddSingleton<SubscriberCalls<TSubscriber>>().TryAddScoped<TSubscriber>();
+        SubscriberWorker<TSubscriber>.Add<RowWorker<TSubscriber>>(services, "hotstuff-subscriber");
+        TSubscriber.AddWorkers<TSubscriber>(services);
+        return services;
+    }
+
     internal static IServiceCollection AddReplica(
         this IServiceCollection services, Type stateMachine, Action<HotStuffReplicaOptions>? configure)
     {

@@ -18,6 +18,10 @@ public sealed record PrivateValue(
     /// <summary>The size limit of a value: 100 MiB.</summary>
     public const int MaxLength = 100 * 1024 * 1024;
 
+    /// <summary>Returns its key in an <c>IPrivateValueSubscriber</c>'s database: ASCII text of up to 180 characters.</summary>
+    /// <remarks>Another member can copy its <see cref="Id"/> and its <see cref="Commitment"/>, so neither is a key.</remarks>
+    public string ToKey() => ValueKey.TextOf(Sender, Id, Commitment, EraseAt?.ToUnixTimeMilliseconds() ?? ValueRow.Never);
+
     /// <summary>Whether all properties are equal, including the elements of <see cref="Readers"/>.</summary>
     public bool Equals(PrivateValue? other) => other is not null && Id == other.Id && Sender == other.Sender && Length == other.Length
         && Commitment == other.Commitment && EraseAt == other.EraseAt && Readers.AsSpan().SequenceEqual(other.Readers.AsSpan());

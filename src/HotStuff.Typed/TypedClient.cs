@@ -284,6 +284,16 @@ public sealed class TypedClient
         return OwnersQuery.Read((await _client.QueryAsync(OwnersQuery.Request, cancellationToken)).Result.Span);
     }
 
+    /// <summary>Reads the member for which this client acts, with the id and the name that the rules see in <c>Caller</c>.</summary>
+    /// <remarks>It needs the read right. It returns null for a client without a grant, as on an observer's host.</remarks>
+    public async Task<ChainOwner?> GetSelfAsync(CancellationToken cancellationToken = default)
+    {
+        await CallerContext.LeaveAsync();
+        var owners = await GetOwnersAsync(cancellationToken);
+        var member = await ClientCapabilities.Of(_client).GetMemberAsync(cancellationToken);
+        return owners.FirstOrDefault(owner => owner.Id == member?.Id);
+    }
+
     /// <summary>
     /// Subscribes to the change feed: all changes after a position, in order and without gaps, until canceled. Each change is confirmed
     /// by f+1 replicas. The subscription survives replica outages.

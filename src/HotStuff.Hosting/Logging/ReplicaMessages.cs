@@ -65,6 +65,15 @@ internal static partial class ReplicaMessages
         + "set HotStuff:Commands:Port (hotstuff.commands.port) to a free port")]
     public static partial void CommandPortInUse(this ILogger log, int port);
 
+    [LoggerMessage(61, LogLevel.Error, "the subscriber has failed, and continues in {Seconds} s")]
+    public static partial void SubscriberFailed(this ILogger log, Exception exception, double seconds);
+
+    [LoggerMessage(62, LogLevel.Information, "the subscriber gets all rows, because {Reason}")]
+    public static partial void CopyReset(this ILogger log, string reason);
+
+    [LoggerMessage(63, LogLevel.Warning, "the subscriber skips a private value of {Sender}: {Reason}")]
+    public static partial void ValueSkipped(this ILogger log, string sender, string reason);
+
     [LoggerMessage(53, LogLevel.Warning, "a caller of the web API was refused, because {Reason}")]
     public static partial void CallerRefused(this ILogger log, string reason);
 

@@ -41,6 +41,9 @@ internal sealed class Holder
     /// <summary>The member's other hosts, as of the last overview.</summary>
     public IReadOnlyList<Source> Siblings { get; private set; } = [];
 
+    /// <summary>They get a hint for each value that is stored or removed.</summary>
+    public ConcurrentDictionary<ValueNews, bool> Watchers { get; } = new();
+
     public IEnumerable<Holding> Holdings => _holdings.Values.Select(one => one.Value).OrderBy(one => one.Sender, StringComparer.Ordinal);
 
     /// <summary>All folders, including those of another member as which this host has run.</summary>
@@ -100,5 +103,12 @@ internal sealed class Holder
     private Holding HoldingOf(string self, string sender) =>
         _holdings.GetOrAdd(FolderOf(self, sender), _ => new(() => new Holding(this, self, sender))).Value;
 
-    private Shelf ShelfOf(string folder) => _shelves.GetOrAdd(folder, _ => new(() => new Shelf(_files, folder, Runtime))).Value;
+    private Shelf ShelfOf(string folder) =>
+        _shelves.GetOrAdd(folder, _ => new(() => new Shelf(_files, folder, Runtime, ids => Hint(folder, ids)))).Value;
+
+    private void Hint(string folder, IEnumerable<Guid> ids)
+    {
+        foreach (var (news, _) in Watchers)
+            news.Hint(folder[(folder.LastIndexOf('-') + 1)..], ids);
+    }
 }

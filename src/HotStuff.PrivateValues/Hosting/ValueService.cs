@@ -33,6 +33,9 @@ internal sealed partial class ValueService : IHostedLifecycleService, IHealthChe
 
     public PrivateValueClient Client { get; }
 
+    /// <summary>Null until the start, and if the client refuses all calls.</summary>
+    public Holder? Holder => _started.Task.IsCompletedSuccessfully ? _started.Task.GetAwaiter().GetResult() : null;
+
     /// <summary>The client works from here on, so that the application's own hosted services can use it while they start.</summary>
     public async Task StartingAsync(CancellationToken cancellationToken)
     {

@@ -4,7 +4,7 @@ namespace HotStuff.PrivateValues;
 /// The folder with the values that a member holds of one sender. A change replaces whole files, so an erased value is in none of them, and
 /// the folder can be copied at any time. Thread-safe.
 /// </summary>
-internal sealed class Shelf(IValueFiles files, string folder, HostRuntime runtime)
+internal sealed class Shelf(IValueFiles files, string folder, HostRuntime runtime, Action<IEnumerable<Guid>>? changed = null)
 {
     private const string PackSuffix = ".pack";
     private const string ValueSuffix = ".value";
@@ -63,6 +63,7 @@ internal sealed class Shelf(IValueFiles files, string folder, HostRuntime runtim
         draft.Stream.Write(ValueFile.HeaderOf([entry]));
         draft.Commit(folder, OwnName(entry.Id));
         _nextErasure = Math.Min(_nextErasure, entry.EraseAt);
+        changed?.Invoke([entry.Id]);
     });
 
     public Task AddAsync(IReadOnlyList<(FileEntry Entry, byte[] Salted)> small) => small.Count == 0 ? Task.CompletedTask : ChangeAsync(() =>
@@ -76,6 +77,7 @@ internal sealed class Shelf(IValueFiles files, string folder, HostRuntime runtim
         }
 
         _nextErasure = Math.Min(_nextErasure, small.Min(value => value.Entry.EraseAt));
+        changed?.Invoke(small.Select(value => value.Entry.Id));
     });
 
     /// <summary>Copies values of another folder's file.</summary>
@@ -228,6 +230,7 @@ internal sealed class Shelf(IValueFiles files, string folder, HostRuntime runtim
 
     private void Remove(IReadOnlyCollection<Guid> ids) => OnEachSide(side =>
     {
+        changed?.Invoke(ids);
         foreach (var id in ids)
             side.Delete(folder, OwnName(id));
         foreach (var pack in ids.GroupBy(PackName))

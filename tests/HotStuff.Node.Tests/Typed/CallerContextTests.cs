@@ -104,6 +104,7 @@ public sealed class CallerContextTests : IDisposable
         await CallAsync(type, () => own.QueryOwnReplicaAsync(new Traced.TraceItem("a"), Token));
         await CallAsync(type, () => client.TickAsync(Token));
         await CallAsync(type, () => client.GetOwnersAsync(Token));
+        await CallAsync(type, () => client.GetSelfAsync(Token));
         await CallAsync(type, () => FirstOf(client.ChangesAsync(default, Token)));
         await CallAsync(type, () => FirstOf(client.CopyAsync(null, Token)));
         await CallAsync(type, () => FirstOf(client.ChangesAfterAsync(default, Token)));

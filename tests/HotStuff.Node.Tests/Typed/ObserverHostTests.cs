@@ -70,6 +70,20 @@ public sealed class ObserverHostTests
     }
 
     [Fact]
+    public async Task An_observers_host_runs_a_subscriber_that_is_added_before_its_replica()
+    {
+        await using var chain = await ObservedChain.CreateAsync();
+        var rows = new RowTexts();
+        await chain.StartObserverAsync(builder => builder.Services.AddSingleton(rows).AddSubscriber<RowTexts>());
+
+        await chain.Alpha.SendAsync(new Ship("pallet", "shop", 9));
+
+        await Eventually.Holds(() => rows.Any(row => row.Contains("factory shop", StringComparison.Ordinal)));
+        await Eventually.Holds(async () => await chain.HealthAsync() is (HealthStatus.Healthy, _));
+        Assert.Null(await chain.Observer.GetSelfAsync());
+    }
+
+    [Fact]
     public async Task An_observers_subscribers_get_changes_across_an_epoch_change()
     {
         await using var chain = await ObservedChain.StartAsync();
@@ -253,5 +267,17 @@ public sealed class ObserverHostTests
     private sealed class Worker(Func<Task> run) : BackgroundService
     {
         protected override Task ExecuteAsync(CancellationToken stoppingToken) => run();
+    }
+
+    private sealed class RowTexts : System.Collections.Concurrent.ConcurrentQueue<string>, ISubscriber
+    {
+        public Task<string?> LoadPositionAsync(CancellationToken cancellationToken) => Task.FromResult<string?>(null);
+
+        public Task ApplyAsync(CopyUpdate update, CancellationToken cancellationToken)
+        {
+            foreach (var row in update.Rows)
+                Enqueue(System.Text.Encoding.UTF8.GetString(row.Row.Span));
+            return Task.CompletedTask;
+        }
     }
 }

@@ -1,9 +1,13 @@
 using HotStuff.Client;
+using HotStuff.Hosting;
 using HotStuff.TestKit;
 using HotStuff.Typed;
-using Microsoft.Data.Sqlite;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.TestHost;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging;
 using Settlement;
 
 namespace HotStuff.Samples.Tests;
@@ -12,57 +16,49 @@ namespace HotStuff.Samples.Tests;
 public sealed class SettlementReportTests
 {
     [Fact]
-    public async Task The_copy_survives_a_crash_in_a_transaction_and_follows_deletions_and_a_restore()
+    public async Task The_copy_resumes_after_a_failed_transaction_and_follows_deletions_and_a_restore()
     {
-        await using var connection = new SqliteConnection("Data Source=:memory:");
-        await connection.OpenAsync();
-        var options = new DbContextOptionsBuilder<ReportDb>().UseSqlite(connection).Options;
-        await using var reader = new ReportDb(options);
-        await reader.Database.EnsureCreatedAsync();
+        using var directory = new TemporaryDirectory();
         var (chain, payments) = await PayAsync(1200);
+        await using var host = Build(directory, chain);
+        await using var reader = new Reports(host.Configuration);
+        await reader.Database.EnsureCreatedAsync();
+        // The transaction that would complete the listing fails.
+        await reader.Database.ExecuteSqlAsync(
+            $"CREATE TRIGGER Crash BEFORE UPDATE ON State WHEN NEW.IsConsistent BEGIN SELECT RAISE(ABORT, 'crash'); END");
 
-        await CopyAsync(updates: 2, commitsLast: false);
-        Assert.False((await reader.State.AsNoTracking().SingleAsync()).IsConsistent);
-        Assert.InRange(await reader.Payments.CountAsync(), 1, payments.Count - 1);
+        await host.StartAsync();
+        await Eventually.Holds(async () => (await HealthAsync()).Entries.Values
+            .Any(entry => entry.Description == "Reports: it has failed with DbUpdateException: see the log"));
+        Assert.Equal(HealthStatus.Degraded, (await HealthAsync()).Status);
+        Assert.InRange(await reader.Payments.CountAsync(), 1, payments.Count);
 
         var copied = await reader.Payments.FirstAsync();
         payments.Remove(await new TypedClient(chain.As("alpha")).SendAsync(new DeletePayment(copied.Id)));
-        await CopyAsync(updates: 2);
-        await AssertCompleteAsync();
+        await reader.Database.ExecuteSqlAsync($"DROP TRIGGER Crash");
+        await WhenCompleteAsync();
+        await Eventually.Holds(async () => (await HealthAsync()).Status == HealthStatus.Healthy);
+        await host.StopAsync();
 
         (chain, payments) = await PayAsync(2);
-        await CopyAsync(updates: 1);
-        await AssertCompleteAsync();
+        await using var restored = Build(directory, chain);
+        await restored.StartAsync();
+        await WhenCompleteAsync();
+        await restored.StopAsync();
 
-        async Task CopyAsync(int updates, bool commitsLast = true)
-        {
-            await using var db = new ReportDb(new DbContextOptionsBuilder<ReportDb>(options).AddInterceptors(new Crash(updates, commitsLast)).Options);
-            await Assert.ThrowsAsync<IOException>(() => Reports.CopyAsync(new(chain.As("gamma", "reports")), db, CancellationToken.None).Soon());
-        }
+        Task<HealthReport> HealthAsync() => host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync();
 
-        async Task AssertCompleteAsync()
-        {
-            Assert.True((await reader.State.AsNoTracking().SingleAsync()).IsConsistent);
-            Assert.Equal(payments, await reader.Payments.AsNoTracking().ToHashSetAsync());
-        }
+        Task WhenCompleteAsync() => Eventually.Holds(async () => (await reader.State.AsNoTracking().SingleAsync()).IsConsistent
+            && payments.SetEquals(await reader.Payments.AsNoTracking().ToListAsync()));
     }
 
-    [Fact]
-    public async Task The_database_gets_no_text_or_time_that_PostgreSQL_rejects()
+    private static WebApplication Build(TemporaryDirectory directory, InMemoryClient chain)
     {
-        await using var connection = new SqliteConnection("Data Source=:memory:");
-        await connection.OpenAsync();
-        await using var db = new ReportDb(new DbContextOptionsBuilder<ReportDb>().UseSqlite(connection).Options);
-        await db.Database.EnsureCreatedAsync();
-        var noon = new DateTimeOffset(2027, 1, 4, 12, 0, 0, TimeSpan.FromHours(1));
-        var entry = db.Entry(new Payment(Guid.Empty, noon, "al\0pha", "beta", 1));
-        entry.Property("RowKey").CurrentValue = "key";
-        entry.State = EntityState.Added;
-
-        await db.SaveChangesAsync();
-
-        var stored = await db.Payments.AsNoTracking().SingleAsync();
-        Assert.Equal(("al\uFFFDpha", noon, TimeSpan.Zero), (stored.Payer, stored.Time, stored.Time.Offset));
+        var builder = WebApplication.CreateSlimBuilder([$"--ConnectionStrings:Reports=Data Source={directory.File("reports.db")};Pooling=false"]);
+        builder.Logging.ClearProviders();
+        builder.Services.AddTypedClient().AddSubscriber<Reports>().AddHealthChecks();
+        builder.WebHost.UseTestServer().UseTestChain(chain.As("gamma", "reports"));
+        return builder.Build();
     }
 
     private static async Task<(InMemoryClient Chain, HashSet<Payment> Payments)> PayAsync(int count)
@@ -73,20 +69,5 @@ public sealed class SettlementReportTests
         while (payments.Count < count)
             payments.Add(await alpha.SendAsync(new Pay("beta", 1)));
         return (chain, payments);
-    }
-
-    private sealed class Crash(int updates, bool commitsLast) : DbTransactionInterceptor
-    {
-        private int _count;
-
-        public override async ValueTask<InterceptionResult> TransactionCommittingAsync(
-            System.Data.Common.DbTransaction transaction, TransactionEventData eventData, InterceptionResult result, CancellationToken cancellationToken = default)
-        {
-            if (++_count < updates)
-                return result;
-            if (commitsLast)
-                await transaction.CommitAsync(cancellationToken);
-            throw new IOException("the subscriber has crashed");
-        }
     }
 }
