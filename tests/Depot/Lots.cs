@@ -7,6 +7,7 @@ namespace Depot;
 public sealed record Store(string Lot, int Part, ImmutableArray<PrivateValue> Values) : ICommand;
 public sealed record Erase(string Lot, int Part) : ICommand;
 public sealed record Add(string Name, long Number) : ICommand<long>;
+public sealed record GetCaller : IQuery<string>;
 public sealed record GetPart(string Lot, int Part) : IQuery<ImmutableArray<PrivateValue>>;
 public sealed record CountPart(string Lot, int Part) : IQuery<Counts>;
 
@@ -31,6 +32,8 @@ public sealed class Lots : TypedStateMachine
     }
 
     public long Apply(Add add) => _sums[add.Name] = _sums.GetValueOrDefault(add.Name) + add.Number;
+
+    public string Query(GetCaller get) => $"{Caller!.OwnerName} {Caller.Owner}";
 
     public ImmutableArray<PrivateValue> Query(GetPart get) => _parts.GetValueOrDefault((get.Lot, get.Part), []);
 

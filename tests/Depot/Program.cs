@@ -47,6 +47,9 @@ api.MapGet("/lots/{lot}/{number}", async (string lot, int number, PrivateValueCl
 api.MapGet("/lots/{lot}/{number}/value", FindAsync);
 api.MapDelete("/lots/{lot}/{number}", async (string lot, int number, PrivateValueClient values, TypedClient chain) =>
     await values.EraseAsync(await FindAsync(lot, number, chain)));
+api.MapGet("/self", async (TypedClient chain) => await chain.GetSelfAsync() is { } self
+    ? $"{self.Name} {self.Id} is {(await chain.QueryOwnReplicaAsync(new GetCaller())).Answer} to its own replica"
+    : "nobody");
 
 // The benchmark's routes return seconds.
 api.MapPost("/plain", (int count, TypedClient chain) =>

@@ -5,18 +5,18 @@ using HotStuff.StateMachine;
 namespace HotStuff.Client;
 
 /// <summary>The replica in a client's own process. It answers queries without the network. Thread-safe.</summary>
-/// <remarks>An observer is always queried as itself. A validator checks the grant as it does for any client.</remarks>
 internal interface IOwnReplica
 {
-    /// <summary>The replica as a caller, if the last epoch that lists it has it as an observer.</summary>
-    ClientGrant? Observer { get; }
-
-    bool IsObserver => Observer is not null;
+    /// <summary>Whether the last epoch that lists the replica has it as an observer.</summary>
+    bool IsObserver { get; }
 
     /// <summary>The height of the last block executed.</summary>
     Height Height { get; }
 
     EpochChain Epochs { get; }
+
+    /// <summary>An observer is queried as itself, unless it is that of a member without a vote. Others check the grant as usual.</summary>
+    ClientGrant? CallerFor(ClientGrant? grant);
 
     /// <summary>Why no query gets an answer now; null if queries run.</summary>
     string? WhyUnreadable(ClientGrant? grant);

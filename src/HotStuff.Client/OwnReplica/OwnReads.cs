@@ -26,7 +26,7 @@ internal sealed class OwnReads(ClientOptions options, Task<IOwnReplica> started)
         async (replica, deadline) =>
         {
             await replica.WhenReadableAsync(Height.Genesis, Grant, deadline);
-            return MemberUsers.Of(replica.Observer ?? Grant, [.. replica.Epochs.All.Select(epoch => epoch.Limits)]);
+            return MemberUsers.Of(replica.CallerFor(Grant), [.. replica.Epochs.All.Select(epoch => epoch.Limits)]);
         },
         Height.Genesis,
         cancellation);

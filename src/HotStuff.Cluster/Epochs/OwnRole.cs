@@ -11,6 +11,11 @@ namespace HotStuff.Cluster;
 /// <param name="WasPromoted">Whether the node was an observer, and has become a validator.</param>
 internal sealed record OwnRole(EpochChain Epochs, Height? JoinedAt, ClientGrant? Observer, bool WasPromoted)
 {
+    private bool IsOfMember { get; init; }
+
+    /// <summary>The host of a member without a vote acts for that member in every call, like a validator's.</summary>
+    public ClientGrant? CallerFor(ClientGrant? grant) => IsOfMember ? grant ?? Observer : Observer ?? grant;
+
     public static OwnRole Of(Membership known)
     {
         var self = known.Self;
@@ -21,6 +26,9 @@ internal sealed record OwnRole(EpochChain Epochs, Height? JoinedAt, ClientGrant?
             known.Chain,
             known.Chain.Before(first) is { } before ? known.History.EndOf(before.Epoch)!.Value.Height.Next : Height.Genesis,
             isObserver ? ClientGrant.OfObserver(known.Names.Of(self) ?? $"{self}") : null,
-            WasPromoted: !isObserver && first.FindObserver(self) is not null);
+            WasPromoted: !isObserver && first.FindObserver(self) is not null)
+        {
+            IsOfMember = listed[^1].Terms.IsOfMemberWithoutVote(self),
+        };
     }
 }

@@ -79,7 +79,7 @@ public sealed class SeveralOwnersTests : IDisposable
         var lot = new { item = "vase", leastCents = 100, seconds = 600 };
         using var opened = await alpha.PostAsJsonAsync("/lots", lot);
         var path = $"/lots/{(await opened.Content.ReadFromJsonAsync<JsonNode>())!["id"]}";
-        await AdmitObserverAsync("regulator");
+        Assert.DoesNotContain("authority", await AdmitObserverAsync("regulator", "/opt/auctions/Auctions"), StringComparison.Ordinal);
         using (var first = await ApiOfAsync("regulator", StartObserver()))
             Assert.Contains("vase", await first.GetStringAsync(path), StringComparison.Ordinal);
 
@@ -102,6 +102,50 @@ public sealed class SeveralOwnersTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task A_member_without_a_vote_opens_a_document_and_sends_commands_and_keeps_its_id_when_it_is_promoted()
+    {
+        var program = PrivateValues.Tests.DepotMember.Service;
+        await FoundAsync("ed25519", ["--program", program], "--program", "/opt/depot/Depot");
+        var hosts = Founders.Select(owner => Start(owner, "dotnet", program, "--urls", "http://127.0.0.1:0")).ToList();
+        using var alpha = await OpenApiOfAsync(hosts[0]);
+        await Eventually.Holds(async () => (await alpha.GetAsync("/self")).IsSuccessStatusCode);
+
+        var shown = await AdmitObserverAsync("customs", "/opt/depot/Depot", "--authority", "authority.key");
+        Assert.Contains("warning: customs becomes a member without a vote, which can send commands", shown, StringComparison.Ordinal);
+        _processes.Add(new("dotnet", _directory.File("customs/production/127.0.0.1/node"), program, "--urls", "http://127.0.0.1:0"));
+        using var customs = await OpenApiOfAsync(_processes[^1]);
+        (await alpha.PutAsync("/lots/bill?count=1&bytes=100&text=tea&readers=customs", null)).EnsureSuccessStatusCode();
+
+        Assert.StartsWith("teatea", await OpenAsync(customs, "bill"), StringComparison.Ordinal);
+        (await customs.PutAsync("/lots/hold?count=1&bytes=100&text=stop&readers=alpha", null)).EnsureSuccessStatusCode();
+        Assert.StartsWith("stopstop", await OpenAsync(alpha, "hold"), StringComparison.Ordinal);
+        var self = await customs.GetStringAsync("/self");
+        Assert.Matches("^customs ([0-9a-f]{64}) is customs \\1 to its own replica$", self);
+
+        string[] draft = ["epoch", "draft", "--genesis", "genesis.json"];
+        var nodeRemoved = await RunAsync("alpha", [.. draft, "--remove", "4", "--out", "node.json"]);
+        Assert.Contains("customs loses its replica r4, but keeps its authority", nodeRemoved, StringComparison.Ordinal);
+        var removed = await RunAsync("alpha", [.. draft, "--remove-member", "customs.member.json", "--out", "member.json"]);
+        Assert.Contains("customs loses its authority and its replica r4", removed, StringComparison.Ordinal);
+
+        await RunAsync("alpha", [.. draft, "--add-member", "customs.member.json"]);
+        foreach (var (owner, replica) in new[] { ("alpha", 0), ("beta", 1), ("delta", 2), ("customs", 4) })
+            await RunAsync(owner, "epoch", "approve", "--yes", _directory.File("alpha/epoch-2.json"), "--key", $"replica-{replica}.key");
+        Assert.Contains("r3, r4", await RunAsync("alpha", "epoch", "submit", "epoch-2.json", "--genesis", "genesis.json"), StringComparison.Ordinal);
+        Assert.Equal(self, await customs.GetStringAsync("/self"));
+
+        // A value is unavailable until its holder knows the reader's host, which has only just started.
+        static async Task<string> OpenAsync(HttpClient member, string lot)
+        {
+            await Eventually.Holds(async () => (await member.GetAsync($"/lots/{lot}/0")).StatusCode != HttpStatusCode.ServiceUnavailable);
+            return await member.GetStringAsync($"/lots/{lot}/0");
+        }
+
+        static async Task<HttpClient> OpenApiOfAsync(SampleProcess host) =>
+            new() { BaseAddress = new Uri((await host.LineWithAsync("Now listening on: ")).Split(' ')[^1]) };
+    }
+
     private async Task<HttpClient> ApiOfAsync(string owner, SampleProcess host)
     {
         var http = new HttpClient { BaseAddress = new Uri((await host.LineWithAsync("Now listening on: ")).Split(' ')[^1]) };
@@ -110,21 +154,26 @@ public sealed class SeveralOwnersTests : IDisposable
         return http;
     }
 
-    /// <summary>Follows docs/deploy/members.md, "Admit an observer".</summary>
-    private async Task AdmitObserverAsync(string name)
+    /// <summary>Follows docs/deploy/members.md, "Admit an observer". Returns what the last approver was shown.</summary>
+    private async Task<string> AdmitObserverAsync(string name, string program, params string[] authority)
     {
-        await CreateAsync(name, "ed25519");
+        var shown = "";
+        await CreateAsync(name, "ed25519", hasAuthority: authority.Length > 0);
         Send($"{name}.member.json", name, "alpha");
         await RunAsync("alpha", "epoch", "draft", "--genesis", "genesis.json", "--add-member", $"{name}.member.json", "--as-observers");
         foreach (var (replica, owner) in Founders[..3].Index())
-            await RunAsync(owner, "epoch", "approve", "--yes", _directory.File("alpha/epoch-1.json"), "--key", $"replica-{replica}.key");
+            shown = await RunAsync(owner, "epoch", "approve", "--yes", _directory.File("alpha/epoch-1.json"), "--key", $"replica-{replica}.key");
         await RunAsync("alpha", "epoch", "submit", "epoch-1.json", "--genesis", "genesis.json");
         Send("genesis.json", "alpha", name);
         Send("epoch-1.json", "alpha", name);
         var digest = ValueOf("digest", await RunAsync(name, "member", "check", "epoch-1.json"));
         await RunAsync(
-            name, "provision", "--genesis", "genesis.json", "--key", "replica-4.key", "--epoch", "epoch-1.json", "--fingerprint", digest,
-            "--program", "/opt/auctions/Auctions");
+            name,
+            [
+                "provision", "--genesis", "genesis.json", "--key", "replica-4.key", "--epoch", "epoch-1.json", "--fingerprint", digest,
+                "--program", program, .. authority,
+            ]);
+        return shown;
     }
 
     private async Task FoundAsync(string signatures, string[] machine, params string[] options)
@@ -150,8 +199,6 @@ public sealed class SeveralOwnersTests : IDisposable
             "alpha", "epoch", "draft", "--genesis", "genesis.json",
             "--add-member", $"{joining}.member.json", "--remove-member", $"{leaving}.member.json");
         await RunAsync("alpha", "epoch", "approve", "--yes", "epoch-1.json", "--key", "replica-0.key");
-        // One approval invites nobody, so the last submit must invite the new replica and wait for it.
-        await TryAsync("alpha", "epoch", "submit", "epoch-1.json", "--genesis", "genesis.json");
 
         Send("genesis.json", "alpha", joining);
         Send("epoch-1.json", "alpha", joining);
@@ -166,16 +213,16 @@ public sealed class SeveralOwnersTests : IDisposable
             Assert.Contains(digest, approved, StringComparison.Ordinal);
         }
 
+        // The only submit invites the new replica, and waits for it.
         await RunAsync(joining, "epoch", "submit", "epoch-1.json", "--genesis", "genesis.json");
     }
 
-    private Task<string> CreateAsync(string owner, string signatures)
+    private Task<string> CreateAsync(string owner, string signatures, bool hasAuthority = true)
     {
         Directory.CreateDirectory(_directory.File(owner));
         _basePorts[owner] = FreePorts.BasePort(2);
-        return RunAsync(
-            owner, "member", "create", owner, "--host", "127.0.0.1", "--authority", "--signatures", signatures,
-            "--base-port", $"{_basePorts[owner]}");
+        string[] create = ["member", "create", owner, "--host", "127.0.0.1", "--signatures", signatures, "--base-port", $"{_basePorts[owner]}"];
+        return RunAsync(owner, hasAuthority ? [.. create, "--authority"] : create);
     }
 
     private Task<string> ProvisionAsync(string owner, int replica, string[] options) => RunAsync(

@@ -23,13 +23,15 @@ internal sealed class OwnReplica(
     private volatile Report? _report;
     private int _queued;
 
-    public ClientGrant? Observer => Role.Observer;
+    public bool IsObserver => Role.Observer is not null;
 
     public Height Height => executed.Value;
 
     public EpochChain Epochs => epochs.Chain;
 
     private OwnRole Role => epochs.Now is var known && _role is { } role && role.Epochs == known.Chain ? role : _role = OwnRole.Of(known);
+
+    public ClientGrant? CallerFor(ClientGrant? grant) => Role.CallerFor(grant);
 
     public string? WhyUnreadable(ClientGrant? grant) => FailureFor(Role, grant)?.Message ?? WhyWait(Role);
 
@@ -99,7 +101,7 @@ internal sealed class OwnReplica(
                 return;
             }
 
-            var caller = state.Owners is { } owners ? (role.Observer ?? grant)?.BoundTo(owners) : null;
+            var caller = state.Owners is { } owners ? role.CallerFor(grant)?.BoundTo(owners) : null;
             var (result, kind) = scheduler.Answer(new ExecutorActor.Ask(this, Id: 0, query), caller);
             turn.SetResult(new Outcome(kind, new OwnAnswer(result, state.Height, state.Last?.Time, IsFollowing: false)));
         }), ActorRefs.NoSender);

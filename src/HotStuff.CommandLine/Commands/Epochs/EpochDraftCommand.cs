@@ -16,7 +16,9 @@ internal sealed class EpochDraftCommand : HostCommand
         "--remove", "The replicas or observers to remove, by number", "I,J");
 
     private readonly Option<bool> _asObservers = NewOption.Flag(
-        "--as-observers", "With --add or --add-member: the new nodes are observers, which read the whole chain and never vote");
+        "--as-observers",
+        "With --add or --add-member: the new nodes are observers, which read the whole chain and never vote; "
+        + "a member file's authority still joins");
 
     private readonly Option<string?> _promote = NewOption.OptionalText(
         "--promote", "The observers that become validators, by number", "I,J");

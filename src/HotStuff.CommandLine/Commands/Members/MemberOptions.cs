@@ -22,7 +22,7 @@ internal sealed class MemberOptions
 /// <summary>The owners that an epoch admits and removes.</summary>
 internal sealed record MemberDraft(IReadOnlyList<Member> Joining, IReadOnlyList<Member> Leaving)
 {
-    /// <summary>Whether the joining owners get observers. An authority could grant any rights, so theirs are left out.</summary>
+    /// <summary>Whether the joining owners get observers. One with an authority is a member without a vote.</summary>
     public bool JoinAsObservers { get; init; }
 
     private IReadOnlyList<Member> Voting => JoinAsObservers ? [] : Joining;
@@ -79,7 +79,7 @@ internal sealed record MemberDraft(IReadOnlyList<Member> Joining, IReadOnlyList<
             .FirstOrDefault(member => member.Authority is { } key && !authorities.Keys.Contains(key)) is { } decoy)
             throw ProblemException.Usage($"the chain lacks the authority in the file of {decoy.Name}; use the file with which it joined");
         var keys = authorities.Keys.Except(Leaving.Select(member => AuthorityOf(member, current)))
-            .Concat(Voting.Select(member => Observes(member, current) ? AuthorityOf(member, current) : member.Authority))
+            .Union(Joining.Select(member => Observes(member, current) ? AuthorityOf(member, current) : member.Authority))
             .OfType<string>();
         return limits with { Authorities = PublicKeys.ReadAuthorities("the next epoch's list of authorities", string.Join(',', keys)) };
     }

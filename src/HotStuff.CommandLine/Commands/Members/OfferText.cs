@@ -11,10 +11,12 @@ internal sealed class OfferText(ChainOffer offer, Member reader, ReplicaId own)
 
     private bool IsObserver => offer.Terms.Observers.Any(observer => observer.Replica == own);
 
+    private bool IsReader => IsObserver && reader.Authority is null;
+
     private IEnumerable<string> Terms()
     {
-        // An observer approves nothing. It only has to recognize the chain.
-        if (IsObserver)
+        // A reader approves nothing, and no limit applies to it. It only has to recognize the chain.
+        if (IsReader)
         {
             foreach (var term in PlainTerms.Of(offer.Terms).Where(term => term.Key is "chain" or "chainId" or "epoch" or "stateMachine"))
                 yield return $"  {term.Name}: {term.Value}";
@@ -57,7 +59,7 @@ internal sealed class OfferText(ChainOffer offer, Member reader, ReplicaId own)
             yield break;
         }
 
-        if (!IsObserver && (reader.Authority is null || !authorities.Keys.Contains(reader.Authority)))
+        if (!IsReader && (reader.Authority is null || !authorities.Keys.Contains(reader.Authority)))
             yield return "you have no authority, so your clients depend on grants from others";
         // Without a list of owners, an epoch file does not say whose the other authorities are.
         foreach (var key in authorities.Keys.Where(key => _names.All.Count > 0 && HolderOf(key) is null))

@@ -234,7 +234,7 @@ internal sealed class ProvisionCommand : HostCommand
             Console.Out.WriteLine("the signer waits until it has the token's library and PIN: docs/deploy/hsm.md, \"Run the signer\"");
         if (own is { AuthorityFile: null, Genesis.Limits.Authorities: not null })
         {
-            Console.Out.WriteLine(own.Latest.FindObserver(replica) is null
+            Console.Out.WriteLine(own.Latest.FindObserver(replica) is null || own.Latest.Terms.IsOfMemberWithoutVote(replica)
                 ? "no client has a grant: --authority was not given, so ask an authority for one"
                 : "your program needs no grant: it reads this observer's replica, and can submit nothing");
         }

@@ -35,6 +35,11 @@ internal sealed record EpochTerms(
     /// <summary>The validators, then the observers.</summary>
     public IEnumerable<Validator> Nodes => Validators.Concat(Observers);
 
+    /// <summary>Whether the node is an observer whose owner has an authority, and no validator.</summary>
+    public bool IsOfMemberWithoutVote(ReplicaId node) => Observers.Any(observer => observer.Replica == node)
+        && Limits.Owners.Of(node) is { } owner && owner.HasAuthorityIn(Limits)
+        && !Validators.Any(validator => owner.Replicas.Contains(validator.Replica));
+
     /// <summary>Omits what belongs to one change only.</summary>
     public EpochTerms Lasting() =>
         this with { Salvage = null, MemberFiles = [], Vouched = [], Limits = Limits with { Revoked = RevocationList.Empty } };

@@ -11,6 +11,9 @@ internal static class OwnerWarnings
     [
         .. OfList(current.Limits, next.Limits),
         .. names.All.Select(owner => LossOf(owner, current, next)).OfType<string>(),
+        .. next.Observers.Select(node => node.Replica).Where(one => next.IsOfMemberWithoutVote(one) && !current.IsOfMemberWithoutVote(one))
+            .Select(one => $"{names.Of(one)} becomes a member without a vote, which can send commands and receive private values; "
+                + "a mere reader needs a member file without an authority"),
         .. OwnerTransition.AllOf(current, next).SelectMany(owner => Of(owner, names)),
     ];
 
@@ -57,7 +60,8 @@ internal static class OwnerWarnings
             : keepsAuthority ? $"{owner.Name} loses its replica {had}, but keeps its authority"
             : $"{owner.Name} loses its replica {had}";
 
-        string ReplicasIn(EpochTerms terms) =>
-            string.Join(", ", terms.Validators.Select(validator => validator.Replica).Where(owner.Replicas.Contains));
+        string ReplicasIn(EpochTerms terms) => string.Join(", ", terms.Validators
+            .Concat(terms.Observers.Where(node => current.IsOfMemberWithoutVote(node.Replica)))
+            .Select(node => node.Replica).Where(owner.Replicas.Contains));
     }
 }

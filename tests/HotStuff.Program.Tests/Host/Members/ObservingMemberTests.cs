@@ -10,11 +10,14 @@ public sealed class ObservingMemberTests : IDisposable
     public void Dispose() => _owners.Dispose();
 
     [Theory]
-    [InlineData("ed25519")]
-    [InlineData("bls")]
-    public async Task An_owner_joins_as_an_observer_without_a_ceremony_and_gets_its_authority_only_with_a_vote(string signatures)
+    [InlineData("ed25519", true)]
+    [InlineData("ed25519", false)]
+    [InlineData("bls", true)]
+    public async Task An_owner_joins_as_an_observer_without_a_ceremony_and_has_the_authority_of_its_file_until_it_leaves(
+        string signatures, bool hasAuthority)
     {
-        await _owners.CreateAsync("audit", "127.0.0.1", "--authority", "--signatures", signatures, "--base-port", "20000");
+        string[] options = ["--signatures", signatures, "--base-port", "20000"];
+        await _owners.CreateAsync("audit", "127.0.0.1", hasAuthority ? [.. options, "--authority"] : options);
         var audit = Member.Load(_owners.MemberFileOf("audit"));
         var limits = ChainOptions.Default.Limits with { Authorities = new([KeyGenerator.Create("other", 1).Genesis.Validators[0].IdentityKey]) };
         var first = EpochConfiguration.Of(KeyGenerator.Create("test", 4, new() { Limits = limits, Signatures = signatures }, PortPlan.Default.Local).Genesis);
@@ -28,17 +31,20 @@ public sealed class ObservingMemberTests : IDisposable
         Assert.False(joining.NeedsCeremony(first));
         var shown = new OfferText(ChainOffer.Load(file), audit, observed.Observers[0].Replica).Lines();
         Assert.Contains("your observer, which never votes: r4 on 127.0.0.1", shown);
-        Assert.InRange(shown.Count(line => !line.StartsWith("warning", StringComparison.Ordinal)), 2, 8);
+        // The limits apply only to a member.
+        Assert.Equal(hasAuthority, shown.Count(line => !line.StartsWith("warning", StringComparison.Ordinal)) > 8);
         Assert.DoesNotContain(shown, line => line.Contains("grants from others", StringComparison.Ordinal));
-        Assert.Equal(first.Limits, observed.Limits);
+        Assert.Equal(hasAuthority ? [audit.Authority] : [], observed.Limits.Authorities!.Keys.Except(limits.Authorities.Keys));
         ReplicaKeyFile.Load(_owners.FileOf("audit", "replica-4.key"), observed).Dispose();
 
         var (promoting, leaving) = (new MemberDraft([audit], []), new MemberDraft([], [audit]));
         var promoted = Draft(observed, promoting).Configuration;
         Assert.Equal((signatures == "bls", false), (promoting.NeedsCeremony(observed), leaving.NeedsCeremony(observed)));
         Assert.Equal(audit.IdentityKey, promoted.Find(observed.Observers[0].Replica)?.IdentityKey);
-        Assert.Contains(audit.Authority!, promoted.Limits.Authorities!.Keys);
-        Assert.Empty(Draft(observed, leaving).Configuration.Observers);
+        Assert.Equal(observed.Limits.Authorities, promoted.Limits.Authorities);
+        var left = Draft(observed, leaving).Configuration;
+        Assert.Empty(left.Observers);
+        Assert.Equal(first.Limits, left.Limits);
     }
 
     private static NextEpoch Draft(EpochConfiguration current, MemberDraft owners)
