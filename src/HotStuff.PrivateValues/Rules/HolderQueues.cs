@@ -37,7 +37,7 @@ internal sealed class HolderQueues(CommandStore entries)
     public Account AccountOf(string holder, string sender) =>
         _unwritten.GetValueOrDefault((holder, sender))?.Account ?? Read(entries.Find(LedgerKeys.Account(holder, sender)));
 
-    /// <summary>Runs an action for each item, and writes the accounts and packs once, at the end. The action may not list a queue.</summary>
+    /// <summary>Runs an action for each item, and then writes each account and pack once. The action may not list a queue.</summary>
     public void Batch<T>(IEnumerable<T> items, Action<T> action)
     {
         _isBatch = true;
