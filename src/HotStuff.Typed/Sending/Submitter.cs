@@ -70,7 +70,7 @@ internal sealed class Submitter(IHotStuffClient client)
             catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
             {
                 failure = new(
-                    ClientFailure.TimedOut, $"fewer than f+1 replicas responded within {patience.TotalSeconds:0.#} s; it may have run");
+                    ClientFailure.TimedOut, $"too few replicas responded within {patience.TotalSeconds:0.#} s; it may have run");
             }
 
             isUnsettled |= failure.MayHaveRun;
