@@ -77,7 +77,8 @@ internal sealed class VerifiedSalvage
     /// <summary>Why it makes client keys valid again that a restore has seen revoked; null if nothing shows that.</summary>
     public string? WhyRevives(RestoreId restore) => Next.Configuration.Limits.Revoked.All.Length is var kept && kept < restore.Revocations
         ? $"it repeats {kept} of the {restore.Revocations} revocations that the restore {restore} has given up, so revoked client keys "
-            + "would be valid again: draft it from the members' original copies, or give --keep-old-keys if that is intended"
+            + "would be valid again: draft it from the members' original copies. If those show no more, restore from them, or leave "
+            + "out that member's id. Give --keep-old-keys only to undo a thief's changes"
         : null;
 
     /// <summary>Adds an approval. A key of the epoch that ends also signs that end.</summary>

@@ -69,11 +69,11 @@ internal class ProvenHistory
     public IEnumerable<Block> ReadNewestFirst() =>
         _newestFirst.SelectMany(run => Enumerable.Reverse(run.Read())).TakeWhile(block => block.Height > Root);
 
-    /// <summary>The pages that have checksums of the blocks after the checkpoint, without those of other heights.</summary>
+    /// <summary>The checksums of the committed blocks after the checkpoint. No honest replica may have executed the later ones.</summary>
     public IEnumerable<ChecksumPage> ReadChecksums() =>
-        from number in Checksums is null ? [] : ChecksumPage.NumbersOf(Root.Next, Last.Height)
+        from number in Checksums is null ? [] : ChecksumPage.NumbersOf(Root.Next, Committed.Height)
         let all = Checksums!.Read(number)
-        let page = ChecksumPage.Of(number, height => height > Root && height <= Last.Height ? all.Find(height) : null)
+        let page = ChecksumPage.Of(number, height => height > Root && height <= Committed.Height ? all.Find(height) : null)
         where !page.Encoded.IsEmpty
         select page;
 

@@ -142,7 +142,12 @@ internal sealed class ChainCopy(string name) : IDisposable
 
     public void EndRun() => _runBytes = BlockRun.MaxBytes;
 
-    public void Note(string problem) => Problem ??= problem.StartsWith(name, StringComparison.Ordinal) ? problem : $"{name}: {problem}";
+    public void Note(string problem)
+    {
+        Problem ??= problem.StartsWith(name, StringComparison.Ordinal) ? problem : $"{name}: {problem}";
+        // A run across the damage could not be read again.
+        EndRun();
+    }
 
     /// <summary>Runs a read of this copy. False if it fails, which is noted.</summary>
     public bool Try(Action read)

@@ -3,8 +3,8 @@ using HotStuff.Consensus;
 namespace HotStuff.Offline;
 
 /// <summary>
-/// The checksums of a history on which all copies agree. Nothing shows which copy is right about the others, so their blocks stay
-/// unchecked: a false copy must not stop the restored replicas.
+/// The checksums of a history that two copies have, or the only one, and that none contradicts. Nothing signs a checksum, so the other
+/// blocks stay unchecked: a false copy must not stop the restored replicas.
 /// </summary>
 internal sealed class CombinedChecksums(IReadOnlyList<ChainCopy> copies, IReadOnlyList<BlockRun> runs) : IChecksumSource
 {
@@ -23,18 +23,17 @@ internal sealed class CombinedChecksums(IReadOnlyList<ChainCopy> copies, IReadOn
 
     private StoredChecksum? Agree(Height height, List<(string Name, ChecksumPage Page)> pages)
     {
-        var claims = pages.Select(copy => (copy.Name, Checksum: copy.Page.Find(height))).Where(claim => claim.Checksum is not null)
-            .DistinctBy(claim => claim.Checksum).ToList();
+        var claims = pages.GroupBy(copy => copy.Page.Find(height), copy => copy.Name).Where(claim => claim.Key is not null).ToList();
         // Some may be of abandoned blocks.
         if (claims.Count > 1)
-            claims.RemoveAll(claim => BlockAt(height) is not { } block || claim.Checksum?.Block != StoredChecksum.KeyOf(block));
+            claims.RemoveAll(claim => BlockAt(height) is not { } block || claim.Key?.Block != StoredChecksum.KeyOf(block));
         if (claims is [var one, var other, ..])
         {
-            Contradiction ??= $"{one.Name} and {other.Name} have different checksums of block {height.Number}, so one is false or is of a "
-                + "replica that had diverged. The results of such blocks are not checked";
+            Contradiction ??= $"{one.First()} and {other.First()} have different checksums of block {height.Number}, so one is false or "
+                + "is of a replica that had diverged. The results of such blocks are not checked";
         }
 
-        return claims is [var only] ? only.Checksum : null;
+        return claims is [var only] && only.Count() >= Math.Min(2, copies.Count) ? only.Key : null;
     }
 
     private Block? BlockAt(Height height)

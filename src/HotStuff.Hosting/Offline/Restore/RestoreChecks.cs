@@ -23,12 +23,12 @@ internal static class RestoreChecks
 
     /// <summary>One faulty replica or old disk must not be able to prevent the restore, so only f+1 reports count.</summary>
     public static string? WhyNotLost(ProvenHistory history, ChainStatus status) =>
-        status.Replicas.Count(replica => replica?.Epoch == status.Configuration.Epoch) < status.Configuration.Committee.OneHonest ? null
+        status.Replicas.Count(replica => replica?.Epoch == status.Configuration.Epoch) < status.Configuration.Committee.MinWitnesses ? null
         : status.Configuration.Epoch > history.Epochs.Latest.Epoch
             ? $"the chain has reached epoch {status.Configuration.Epoch.Number}, but the copies end in epoch "
                 + $"{history.Epochs.Latest.Epoch.Number}: restore without --lost-chain, or add a newer copy"
         : status.Epochs is { } epochs && history.WhyNotIn(epochs) is { } problem ? problem
-        : CountIntact(history, status) is var intact && intact >= status.Configuration.Committee.OneHonest
+        : CountIntact(history, status) is var intact && intact >= status.Configuration.Committee.MinWitnesses
             ? $"{intact} replicas are running with these blocks, so the chain is not lost: start this replica with an empty data "
                 + "directory, or restore without --lost-chain. To undo commands, stop all replicas first"
         : null;

@@ -65,7 +65,8 @@ internal sealed class RestorePlan
     public CarriedKeys Carried { get; }
 
     /// <inheritdoc cref="RestoreId.Revocations"/>
-    public int LostRevocations => Copies.Select(copy => copy.LostRevocations).Append(Carried.RevocationCount).Max();
+    /// <remarks>Nothing signs the count in a backup, so it counts only if that is the only copy, as after <c>--save</c>.</remarks>
+    public int LostRevocations => Math.Max(Carried.RevocationCount, Copies is [var only] ? only.LostRevocations : 0);
 
     /// <inheritdoc cref="OwnKnowledge.Losses"/>
     public IReadOnlyList<string> Losses { get; }

@@ -65,6 +65,8 @@ internal sealed class RestoreReport(RestorePlan plan)
     {
         yield return plan.WhyNotNewest;
         yield return plan.Contradiction;
+        foreach (var copy in plan.Copies.Where(copy => copy.LostRevocations > plan.LostRevocations))
+            yield return $"{copy.Name} claims {copy.LostRevocations} lost revocations, but proves none: add the copies that it came from";
         if (plan.History.HasUnconfirmedState)
             yield return $"only retired keys certify the state in {plan.Start.Copy!.Name}, so use it only if you trust its source";
         if (plan.Descent.Closing is { } closing)

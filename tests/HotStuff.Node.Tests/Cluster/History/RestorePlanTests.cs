@@ -54,6 +54,66 @@ public sealed class RestorePlanTests : IDisposable
     }
 
     [Fact]
+    public void A_record_that_is_no_block_between_two_blocks_does_not_block_the_restore()
+    {
+        var records = Blocks.ConvertAll(block => new FileRecord(RecordKind.Block, block.Encoded, 0, 0));
+        records.Insert(4, new FileRecord(RecordKind.Block, new byte[1], 0, 0));
+        var directory = Directory.CreateDirectory(Path.Combine(_files.Path, "hostile")).FullName;
+        using (var file = File.Create(ArchiveFile.New(directory, Blocks[0].Height).Path))
+            Forgery.Write(file, ArchiveFile.FileType, Chain.Genesis.ChainId, records);
+
+        var plan = Plan(Open("hostile"), BackupOf("backup", Blocks[..5]));
+
+        AssertHas(Blocks[2..11], plan);
+        AssertReports("a record is invalid", plan);
+    }
+
+    [Fact]
+    public void An_inflated_count_of_lost_revocations_is_named_and_does_not_get_into_the_id_of_a_restore()
+    {
+        var honest = BackupOf("honest", Blocks[..5]);
+        using (var file = File.Create(Path.Combine(_files.Path, "hostile")))
+            Backup.Write(Plan(honest).History, file, WorkProgress.None, lostRevocations: 999);
+
+        var plan = Plan(honest, Open("hostile"));
+
+        Assert.Equal(0, plan.LostRevocations);
+        AssertReports("warning: hostile claims 999 lost revocations", plan);
+    }
+
+    [Theory]
+    [InlineData(1, 0, true)]
+    [InlineData(1, 1, false)]
+    [InlineData(2, 1, true)]
+    public void A_checksum_needs_a_committed_block_and_two_copies_unless_there_is_only_one(int claiming, int silent, bool isTaken)
+    {
+        var copies = Enumerable.Range(0, claiming + silent).Select(i => BackupOf($"{i}", Blocks[..9])).ToArray();
+        using var claims = new ChecksumFolder(_files.Path);
+        claims.Read(0).Update(height => Blocks.Find(block => block.Height == height) is { } block ? new(StoredChecksum.KeyOf(block), 1) : null, claims, flushes: false);
+        foreach (var copy in copies[..claiming])
+            copy.Checksums = claims;
+
+        var history = Plan(copies).History;
+
+        var page = history.ReadChecksums().SingleOrDefault();
+        Assert.Equal(isTaken, page?.Find(history.Committed.Height) is not null);
+        Assert.True(history.Last.Height > history.Committed.Height);
+        Assert.Null(page?.Find(history.Last.Height));
+    }
+
+    [Fact]
+    public void One_of_three_validators_cannot_claim_that_the_chain_is_not_lost()
+    {
+        var (genesis, _) = KeyGenerator.Create("three", 3);
+        var epochs = EpochChain.Of(genesis);
+        var history = new ProvenHistory(epochs, null, Block.GenesisCertificate(genesis.ChainId), []);
+        var running = new Client.NodeStatus { Replica = default, View = default, Leader = default, Committed = default, Executed = default };
+
+        Assert.Null(RestoreChecks.WhyNotLost(history, new(epochs.Latest, [running, null, null])));
+        Assert.NotNull(RestoreChecks.WhyNotLost(history, new(epochs.Latest, [running, running, null])));
+    }
+
+    [Fact]
     public void A_copy_that_withholds_earlier_blocks_is_named_and_does_not_block_the_others()
     {
         var plan = Plan(Archive("late", Blocks[8..]), BackupOf("backup", Blocks[..5]));
