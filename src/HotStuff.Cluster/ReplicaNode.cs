@@ -99,6 +99,8 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
 
     string? IOperatedNode.SignerProblem => _opened.Signer?.Problem;
 
+    string? IOperatedNode.LastVoteProblem => _opened.LastVote?.Problem;
+
     bool IOperatedNode.WouldMoveToDisk =>
         !_settings.State.IsOnDisk && NodeStartup.PlaceState(_settings, _opened.Epochs.Now, _stateMachine).State.IsOnDisk;
 
@@ -296,7 +298,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
     private ValueTask CloseStoresAsync()
     {
         _actors.Dispose();
-        _opened.LastVote?.Update();
+        _opened.LastVote?.Update(isStopping: true);
         _opened.Store.Dispose();
         _opened.Recorder?.Dispose();
         return ValueTask.CompletedTask;

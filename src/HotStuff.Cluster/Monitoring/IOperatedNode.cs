@@ -50,6 +50,9 @@ internal interface IOperatedNode : IManagedNode
     /// <summary>Whether the next start would move the state to disk, because the chain has got a response quota since this one.</summary>
     bool WouldMoveToDisk { get; }
 
+    /// <inheritdoc cref="LastVoteFile.Problem"/>
+    string? LastVoteProblem { get; }
+
     OwnClients OwnClients { get; }
 
     /// <summary>Null for an in-memory store.</summary>

@@ -9,7 +9,7 @@ namespace HotStuff.Cluster;
 
 /// <summary>
 /// Notes a replica's last vote outside its data directory, so that an old copy of that directory is recognized
-/// (docs/internals/recovery-and-epochs.md, "A start without data"). An unusable file counts as empty.
+/// (docs/internals/recovery-and-epochs.md, "A start without data").
 /// </summary>
 /// <remarks>
 /// Each line names an epoch that the replica has left, and the last has the epoch and the view of the vote. An epoch is named by the end
@@ -26,15 +26,23 @@ internal sealed class LastVoteFile
     private readonly IReplicaStore _store;
     private readonly string _genesisFile;
     private readonly string _folder;
+    private readonly bool _areVotesDurable;
     private string[] _lines;
 
-    private LastVoteFile(IReplicaStore store, string genesisFile, string folder, string name)
+    private LastVoteFile(IReplicaStore store, string genesisFile, string folder, string name, bool areVotesDurable)
     {
         (_store, _genesisFile, _folder, FilePath) = (store, genesisFile, folder, Path.Combine(folder, name));
+        _areVotesDurable = areVotesDurable;
         _lines = Read();
     }
 
     public string FilePath { get; }
+
+    /// <summary>Whether the replica has started before, so that a <see cref="FirstStart"/> is a copy.</summary>
+    public bool HasRun => _lines.Length > 0;
+
+    /// <summary>Why the last update has failed; otherwise null.</summary>
+    public string? Problem { get; private set; }
 
     /// <summary>Whether the store lacks a vote that the file has. Read it before the replica starts.</summary>
     public bool IsAheadOfStore
@@ -52,10 +60,12 @@ internal sealed class LastVoteFile
         }
     }
 
-    /// <summary>Null if the node remembers no epochs, or if its store may lose votes in a power failure.</summary>
+    /// <summary>Null if the node remembers no epochs, or has no data directory.</summary>
+    /// <exception cref="ConfigurationProblemException">The file exists, but is unusable.</exception>
     public static LastVoteFile? Of(NodeSettings settings, Genesis genesis, ReplicaId self, IReplicaStore store) =>
-        settings.Durability == Durability.Fsync && EpochMemory.Of(genesis) is { } memory
-            ? new(store, genesis.Source!, memory.Folder, $"chain-{genesis.ChainId}.replica-{self.Index}.last-vote")
+        settings.Durability != Durability.Memory && EpochMemory.Of(genesis) is { } memory
+            ? new(store, genesis.Source!, memory.Folder, $"chain-{genesis.ChainId}.replica-{self.Index}.last-vote",
+                settings.Durability == Durability.Fsync)
             : null;
 
     public async Task KeepAsync(TimeProvider time, CancellationToken cancellation)
@@ -75,25 +85,29 @@ internal sealed class LastVoteFile
     }
 
     /// <summary>A blank store leaves the file alone, so that the same copy is recognized again.</summary>
-    public void Update()
+    /// <param name="isStopping">Votes that a power failure may lose are noted only at a stop, which makes them durable.</param>
+    public void Update(bool isStopping = false)
     {
         try
         {
-            if (_store.IsBlank || PositionOfStore() is not (var epochs, > 0 and var view))
+            var (epochs, view) = PositionOfStore();
+            var isNoted = view > 0 && (_areVotesDurable || isStopping);
+            if (_store.IsBlank || (HasRun && !isNoted))
                 return;
+            if (!isNoted)
+                (epochs, view) = ([FirstEpoch], 0);
             var left = _lines.Select(line => line.Split(' ')[0]).Union(epochs, StringComparer.Ordinal).Where(epoch => epoch != epochs[^1]);
             string[] lines = [.. left, FormattableString.Invariant($"{epochs[^1]} {view}")];
             if (lines.SequenceEqual(_lines, StringComparer.Ordinal))
                 return;
             PrivateFiles.CreateDirectory(_folder);
-            if (!FileTrust.IsTrusted(_folder, _genesisFile))
-                return;
+            RequireTrust();
             ConfigurationFile.ReplaceOwn(FilePath, Encoding.UTF8.GetBytes($"{string.Join('\n', lines)}\n"));
-            _lines = lines;
+            (_lines, Problem) = (lines, null);
         }
         catch (Exception problem) when (problem is ConfigurationProblemException or StoreException || FileErrors.Is(problem))
         {
-            // The folder may be read-only, and the replica itself reports a failed store.
+            Problem = problem.Message;
         }
     }
 
@@ -106,18 +120,30 @@ internal sealed class LastVoteFile
             record is { LastVote: { } vote } && record.Epoch.Number == handovers.Count ? vote.Statement.View.Number : 0);
     }
 
+    private void RequireTrust()
+    {
+        if (!FileTrust.IsTrusted(_folder, _genesisFile))
+            throw new ConfigurationProblemException($"other users can write to {_folder}");
+    }
+
     private string[] Read()
     {
         try
         {
+            if (new FileInfo(FilePath) is not { Exists: true } file)
+                return [];
+            RequireTrust();
             // A pipe has no length, and would block its reader.
-            return new FileInfo(FilePath) is { Exists: true, Length: > 0 } && FileTrust.IsTrusted(_folder, _genesisFile)
-                ? ConfigurationFile.ReadText(FilePath, MaxBytes).Split('\n', StringSplitOptions.RemoveEmptyEntries)
-                : [];
+            var lines = (file.Length > 0 ? ConfigurationFile.ReadText(FilePath, MaxBytes) : "").TrimEnd().Split('\n');
+            return lines[^1].Split(' ') is [_, var view] && long.TryParse(view, CultureInfo.InvariantCulture, out _)
+                ? lines
+                : throw new ConfigurationProblemException("it is damaged");
         }
         catch (Exception problem) when (problem is ConfigurationProblemException || FileErrors.Is(problem))
         {
-            return [];
+            throw new ConfigurationProblemException(
+                $"{FilePath} cannot show whether the data directory is an old copy: {problem.Message}. "
+                + "Fix that, or delete the file if the directory is the latest");
         }
     }
 }

@@ -42,9 +42,8 @@ internal class NodeEnvironment(HostRuntime runtime)
 
     /// <summary>Consumes the replica's <see cref="FirstStart"/>; false if it has none.</summary>
     /// <remarks>Keys in a signer process or a pipe have no folder here, so the genesis file's folder counts too.</remarks>
-    public virtual bool TakeFirstStart(NodeSettings settings, Genesis genesis, IReplicaSigner signer) =>
-        (signer is ReplicaSigner own && own.FirstStart.Take())
-        || FirstStart.Beside(settings.GenesisFile, genesis.ChainId, signer.Replica).Take();
+    public virtual bool TakeFirstStart(NodeSettings settings, IReplicaSigner signer) =>
+        (signer is ReplicaSigner own && own.FirstStart.Take()) || FirstStart.Beside(settings.GenesisFile, signer.Replica).Take();
 
     /// <summary>Null if the node has no data directory.</summary>
     public virtual MachineFile? OpenMachineFile(NodeSettings settings) =>

@@ -51,11 +51,12 @@ internal static class NodeStartup
                 : null;
             await epochs.LookAheadAsync(
                 () => PeerDiscovery.AskEpochsAsync(settings, known.Now.RecentGenesis, environment.Runtime, cancellation));
-            NoteFirstStart(store, genesis, environment.TakeFirstStart(settings, genesis, signer));
             var lastVote = LastVoteFile.Of(settings, genesis, signer.Replica, store);
+            NoteFirstStart(store, genesis, environment.TakeFirstStart(settings, signer) && lastVote is not { HasRun: true });
             var isOldCopy = !store.IsBlank && lastVote is { IsAheadOfStore: true };
             if (isOldCopy)
                 store.IsBlank = true;
+            lastVote?.Update();
             var system = StartSystem(environment, settings, genesis, epochs, loggers);
             LogSettings(system, settings, transport);
             if (isOldCopy)

@@ -123,7 +123,7 @@ internal sealed class KeygenCommand : HostCommand
         foreach (var file in keyFiles)
             Console.Out.WriteLine($"{file}: private, for that replica only");
         if (!genesis.Validators.All(validator => HostNames.IsLoopback(validator.Address.Host)))
-            Console.Out.WriteLine("move each .first-start file to the folder of its key, and keep no copy: it lets the chain begin");
+            Console.Out.WriteLine("move each .first-start file to the folder of its key: for one day, it lets the chain begin");
         if (genesis.Limits.Authorities is null && !terms.IsOpen)
             Console.Out.WriteLine("without --authorities, the chain is open to every user of this machine");
         if (replicas >= LargeCluster && !arguments.IsGiven(_terms.Signatures)

@@ -18,6 +18,8 @@ public sealed class FirstStartTests : IDisposable
 
     private string KeyFile => _directory.File("replica.key");
 
+    private string Mark => _directory.File("replica-0.key.first-start");
+
     public void Dispose() => _directory.Dispose();
 
     [Fact]
@@ -58,12 +60,36 @@ public sealed class FirstStartTests : IDisposable
         Assert.Equal((false, true), (TakeFrom(KeyFile), TakeFrom(other.File("replica.key"))));
     }
 
-    [Fact]
-    public void The_first_start_of_another_chain_does_not_count()
+    [Theory]
+    [InlineData(23, true)]
+    [InlineData(25, false)]
+    [InlineData(-25, false)]
+    public void A_mark_counts_for_a_day_however_new_its_file_is(int hours, bool counts)
     {
-        ReplicaKeyFile.Save(_directory.File("other.key"), KeyGenerator.Create("other", 1).Keys[0]);
+        ReplicaKeyFile.Save(KeyFile, _keys);
+        FirstStart.Write(Mark, DateTimeOffset.UtcNow.AddHours(-hours));
 
-        Assert.False(FirstStart.Beside(KeyFile, _genesis.ChainId, new ReplicaId(0)).Take());
+        Assert.Equal((counts, false), (TakeFrom(KeyFile), File.Exists(Mark)));
+    }
+
+    [Fact]
+    public void Moving_a_mark_does_not_renew_it()
+    {
+        using var other = new TestDirectory();
+        FirstStart.Write(Mark, DateTimeOffset.UtcNow.AddHours(-23));
+        var written = File.ReadAllText(Mark);
+
+        FirstStart.Beside(KeyFile, default).MoveBeside(other.File("genesis.json"));
+
+        Assert.Equal(written, File.ReadAllText(other.File("replica-0.key.first-start")));
+    }
+
+    [Fact]
+    public void A_mark_without_a_time_does_not_count()
+    {
+        File.WriteAllText(Mark, $"{_genesis.ChainId.Hash}\n");
+
+        Assert.False(FirstStart.Beside(KeyFile, default).Take());
     }
 
     [Fact]

@@ -49,6 +49,7 @@ public sealed class EveryOutputTests : Akka.TestKit.Xunit2.TestKit
         [StateInMemory] = ("response quota", "healthy", report => report),
         [PrivateValuesDegraded] = ("private values are missing (2): a.example is not reachable", "healthy", report => report),
         [TimerFailed] = ("the timer ChargeRent has failed, and will be retried (failures: 3)", "healthy", report => report),
+        [LastVoteNotNoted] = ("an old copy of its data directory: the folder is read-only", "healthy", report => report),
     };
 
     private static readonly Dictionary<ReplicaCondition, (string State, string Verdict, Func<NodeReport, NodeReport> Change)> OfPeer = new()
@@ -89,7 +90,7 @@ public sealed class EveryOutputTests : Akka.TestKit.Xunit2.TestKit
         var health = await new NodeObserver(node, TimeProvider.System).CheckAsync();
 
         var finding = Assert.Single(health.Findings);
-        var isReady = code is ResponsesNearlyFull or StateInMemory or PrivateValuesDegraded or TimerFailed;
+        var isReady = code is ResponsesNearlyFull or StateInMemory or PrivateValuesDegraded or TimerFailed or LastVoteNotNoted;
         Assert.Equal(code, finding.Code);
         Assert.Contains(Own[code].Text, finding.Text, StringComparison.Ordinal);
 
@@ -184,6 +185,7 @@ public sealed class EveryOutputTests : Akka.TestKit.Xunit2.TestKit
         (node.SignerProblem, node.WouldMoveToDisk, node.IsRemoved) = (code == NoSigner ? "it is away" : null, code == StateInMemory, code == Removed);
         // Values that are only set aside are no finding.
         node.Counters.Values = code == PrivateValuesDegraded ? new(2, 0, ["a.example is not reachable"], []) : new(0, SetAside: 3, [], []);
+        node.LastVoteProblem = code == LastVoteNotNoted ? "the folder is read-only" : null;
         ((SampleNode.Labels)node.Counters.Requests!.Labels).FailedTimer = code == TimerFailed ? new("ChargeRent", 3) : null;
         if (code == Paused)
             node.Pause();

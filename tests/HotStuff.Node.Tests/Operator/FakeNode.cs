@@ -52,6 +52,8 @@ internal sealed class FakeNode : IEpochNode, IEpochReplicas, IAsyncDisposable
 
     public bool WouldMoveToDisk { get; set; }
 
+    public string? LastVoteProblem { get; set; }
+
     public bool IsRemoved { get; set; }
 
     public OwnClients OwnClients { get; } = new();

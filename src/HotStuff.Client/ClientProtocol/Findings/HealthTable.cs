@@ -109,6 +109,10 @@ internal static class HealthTable
             Impact.Notice,
             $"{Opt($"the timer {name}") ?? "a timer"} has failed{Opt($", and will be retried (failures: {failures})")}",
             "see \"A timer fails\" in docs/operate/faulty-rules.md"),
+        (LastVoteNotNoted, _, _, var cause) => new(
+            Impact.Notice,
+            $"cannot note its last vote, so it would not recognize an old copy of its data directory{Opt($": {cause}")}",
+            $"name a private, writable folder outside that directory in {EpochMemory.Variable}"),
 
         // The number of unheard validators is given only if the fault may be with the replica that reports them.
         (Disconnected or Silent, not null, _, _) => new(Impact.Unseen, "not heard by this replica, which may be cut off"),

@@ -39,6 +39,7 @@ internal enum ReplicaCondition
     ClientCutOff = 30,
     PrivateValuesDegraded = 31,
     TimerFailed = 32,
+    LastVoteNotNoted = 33,
 
     // What one replica, or the caller of a status, finds about a validator.
     Disconnected = 40,

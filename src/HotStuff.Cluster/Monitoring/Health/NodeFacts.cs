@@ -20,6 +20,8 @@ internal sealed record NodeFacts(ReplicaId Self, EpochConfiguration Epoch, Owner
     /// <inheritdoc cref="IOperatedNode.WouldMoveToDisk"/>
     public bool WouldMoveToDisk { get; init; }
 
+    public string? LastVoteProblem { get; init; }
+
     /// <inheritdoc cref="IOperatedNode.SignerProblem"/>
     public string? SignerProblem { get; init; }
 
@@ -38,6 +40,7 @@ internal sealed record NodeFacts(ReplicaId Self, EpochConfiguration Epoch, Owner
         IsPaused = node.IsPaused,
         IsRemoved = node is IEpochNode { IsRemoved: true },
         WouldMoveToDisk = node.WouldMoveToDisk,
+        LastVoteProblem = node.LastVoteProblem,
         SignerProblem = node.SignerProblem,
         Clients = node.OwnClients.Findings,
         Values = node.Counters.Values,

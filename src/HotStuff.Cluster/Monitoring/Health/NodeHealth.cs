@@ -60,6 +60,7 @@ internal sealed class NodeHealth(NodeFacts facts)
             .. facts.Report?.Responses is { } shares ? OfResponses(facts, shares) : [],
             facts.Values is { } values ? OfValues(values) : null,
             facts.FailedTimer is { } timer ? new(TimerFailed, timer.Failures) { Detail = timer.Name } : null,
+            facts.LastVoteProblem is { } cause ? new(LastVoteNotNoted) { Detail = cause } : null,
         ];
         return findings.OfType<Finding>();
     }

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json.Nodes;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
@@ -63,7 +62,7 @@ internal sealed class MemberKey
         if (_share is not null)
             json["shareSecret"] = _share.Encode();
         ConfigurationFile.CreateSecret(path, GenesisFile.ToBytes(json));
-        ConfigurationFile.ReplaceOwn(MarksOf(_file = path), ReadOnlyMemory<byte>.Empty);
+        FirstStart.Write(MarkOf(_file = path));
     }
 
     /// <summary>Writes the key file of this owner's replica on a chain. For a threshold scheme, the ceremony has written it.</summary>
@@ -74,13 +73,13 @@ internal sealed class MemberKey
             if (!File.Exists(path))
             {
                 var suite = SignatureSuites.Get(terms.Signatures);
-                ReplicaKeyFile.Save(path, Marked(new ReplicaKeys(terms.ChainId, suite, validator.Replica, _identity, _share)));
+                SaveWithMark(path, new ReplicaKeys(terms.ChainId, suite, validator.Replica, _identity, _share));
             }
         }
         else if (!File.Exists(path) && terms.Observers.Contains(validator))
         {
             var suite = SignatureSuites.Get(terms.Signatures);
-            ReplicaKeyFile.Save(path, Marked(ReplicaKeys.CreateOutsideGroup(terms.ChainId, suite, validator.Replica, IdentitySecret)));
+            SaveWithMark(path, ReplicaKeys.CreateOutsideGroup(terms.ChainId, suite, validator.Replica, IdentitySecret));
         }
         else if (!File.Exists(path))
         {
@@ -105,20 +104,14 @@ internal sealed class MemberKey
         return aside;
     }
 
-    private static string MarksOf(string keyFile) => $"{keyFile}.first-start";
+    private static string MarkOf(string keyFile) => $"{keyFile}.first-start";
 
-    /// <summary>
-    /// A replica's key can be derived again after a loss. So only the folder in which the member's key was created gives out a
-    /// <see cref="FirstStart"/>, once for each chain. A file there lists those chains.
-    /// </summary>
-    private ReplicaKeys Marked(ReplicaKeys keys)
+    /// <summary>A replica's key can be derived again after a loss, so it gets no new <see cref="FirstStart"/>, but this key's.</summary>
+    private void SaveWithMark(string path, ReplicaKeys keys)
     {
-        var (marks, line) = (MarksOf(_file!), $"{keys.Chain.Hash}");
-        var given = File.Exists(marks) ? ConfigurationFile.ReadText(marks, MaxFileBytes) : null;
-        if (given is null || given.Contains(line, StringComparison.Ordinal))
-            return keys;
-        ConfigurationFile.ReplaceOwn(marks, Encoding.UTF8.GetBytes($"{given}{line}\n"));
-        return keys.OfNewReplica();
+        ReplicaKeyFile.Save(path, keys);
+        if (File.Exists(MarkOf(_file!)))
+            File.Move(MarkOf(_file!), FirstStart.PathBeside(path, keys.Replica), overwrite: true);
     }
 
     /// <summary>Null unless the key file has this key's secrets.</summary>

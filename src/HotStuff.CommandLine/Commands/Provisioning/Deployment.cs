@@ -44,11 +44,8 @@ internal sealed record Deployment(
 
         foreach (var (machine, keys) in Machines)
         {
-            var isFirstStart = keys.FirstStart.Take();
-            machine.Write(directory, keys, issuer, Days, httpToken);
+            machine.Write(directory, keys.WithoutFirstStart(), issuer, Days, httpToken);
             var node = Path.Combine(directory, machine.Name, ReplicaMachine.Node);
-            if (isFirstStart && IsUsedInPlace)
-                keys.FirstStart.PutBeside(Path.Combine(node, "genesis.json"));
             if (machine.Program is not null)
             {
                 machine.WriteProgramSettings(node, hasGrant: authority is not null);
@@ -64,6 +61,14 @@ internal sealed record Deployment(
 
         if (IsKubernetes)
             new KubernetesFiles(Genesis, [.. Machines.Select(one => one.Machine)]).Write(directory);
+        // Last, so that a failure leaves the marks for the next attempt.
+        foreach (var (machine, keys) in Machines)
+        {
+            if (IsUsedInPlace)
+                keys.FirstStart.MoveBeside(GenesisFileOf(directory, machine));
+            else
+                keys.FirstStart.Take();
+        }
     }
 
     /// <summary>Tells the operator when its files expire, and how to start the first machine.</summary>
@@ -90,13 +95,17 @@ internal sealed record Deployment(
         if (!Genesis.Moves.IsEmpty)
             Console.Out.WriteLine("if the chain was lost, restore it first: docs/deploy/production.md, \"Restore on new machines\"");
         Console.Out.WriteLine($"next{where}:\n  {string.Join("\n  ", next)}");
-        if (IsUsedInPlace)
+        var mark = FirstStart.PathBeside(GenesisFileOf(directory, machine), machine.Validator.Replica);
+        if (IsUsedInPlace && (machine.Epoch is not null || File.Exists(mark)))
             return;
         Console.Out.WriteLine($"then, only if the chain is new, on {Genesis.Committee.OneHonest} of its replicas:");
         Console.Out.WriteLine(IsKubernetes
             ? "  the last step of \"Use Kubernetes\" in docs/deploy/production.md, which founds it with 'hotstuff pbm hotstuff found'"
             : $"  hotstuff pbm --dir {quoted}/{Operator} --replica {machine.Validator.Replica.Index} hotstuff found");
     }
+
+    private static string GenesisFileOf(string directory, ReplicaMachine machine) =>
+        Path.Combine(directory, machine.Name, ReplicaMachine.Node, "genesis.json");
 
     /// <summary>Shell commands that start a replica: as services, or in a local terminal.</summary>
     private static string[] StartOf(ReplicaMachine machine, string folder)

@@ -18,8 +18,8 @@ public static class ReplicaKeyFile
     private const int MaxFileBytes = 16 * 1024;
 
     /// <summary>
-    /// Writes a new key file. If the replica has never run, the file <c>replica-N.key.first-start</c> in the same folder says so, until the
-    /// replica's first start deletes it.
+    /// Writes a new key file. If the replica has never run, the file <c>replica-N.key.first-start</c> in the same folder says so for a day,
+    /// or until the replica's first start deletes it.
     /// </summary>
     /// <exception cref="ConfigurationProblemException">The file exists or is unwritable.</exception>
     public static void Save(string path, ReplicaKeys keys)
@@ -32,8 +32,7 @@ public static class ReplicaKeyFile
             ["identitySecret"] = keys.Identity.Encode(),
             ["shareSecret"] = keys.Share.Encode(),
         }));
-        if (keys.FirstStart.Take())
-            keys.FirstStart.PutBeside(path);
+        keys.FirstStart.MoveBeside(path);
     }
 
     /// <summary>Loads the keys of a genesis validator.</summary>
@@ -88,7 +87,7 @@ public static class ReplicaKeyFile
             StoredKey.Read(fields, "identitySecret", hsm),
             StoredKey.Read(fields, "shareSecret", hsm))
         {
-            FirstStart = FirstStart.Beside(path, expected, replica),
+            FirstStart = FirstStart.Beside(path, replica),
         };
         fields.NoOthers();
         return (fields, keys);

@@ -18,7 +18,7 @@ public sealed class ReplicaKeys
         Replica = replica;
         Identity = identity;
         Share = share;
-        FirstStart = new FirstStart(chain, replica);
+        FirstStart = new FirstStart(replica);
         if (IsInHsm)
             RequireHsmSupport(suite);
     }
@@ -89,7 +89,9 @@ public sealed class ReplicaKeys
     }
 
     /// <summary>The same keys, as those of a replica that has never run.</summary>
-    internal ReplicaKeys OfNewReplica() => new(Chain, _suite, Replica, Identity, Share) { FirstStart = FirstStart.New(Chain, Replica) };
+    internal ReplicaKeys OfNewReplica() => new(Chain, _suite, Replica, Identity, Share) { FirstStart = FirstStart.New(Replica) };
+
+    internal ReplicaKeys WithoutFirstStart() => new(Chain, _suite, Replica, Identity, Share);
 
     internal ReplicaKeys WithShare(byte[] shareSecret) => new(Chain, _suite, Replica, IdentitySecret, shareSecret);
 }

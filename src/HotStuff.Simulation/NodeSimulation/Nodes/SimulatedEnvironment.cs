@@ -50,7 +50,7 @@ internal sealed class SimulatedEnvironment(SimulatedProcess process, Drive drive
 
     public override IReplicaStore OpenStore(NodeSettings settings, Genesis genesis, ReplicaId self) => store;
 
-    public override bool TakeFirstStart(NodeSettings settings, Genesis genesis, IReplicaSigner signer) => FirstStart.Take();
+    public override bool TakeFirstStart(NodeSettings settings, IReplicaSigner signer) => FirstStart.Take();
 
     public override MachineFile? OpenMachineFile(NodeSettings settings) => null;
 

@@ -1,15 +1,21 @@
+using HotStuff.Crypto;
+
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Data directories are put back from copies, while the nodes' other files remain.</summary>
 [Trait("Run", "long")]
 public sealed class CopiedDataDirectoryTests
 {
+    private string _durability = "fsync";
+
     [Theory]
-    [InlineData(1, 1)]
-    [InlineData(4, 3)]
-    [InlineData(4, 4)]
-    public async Task Old_copies_start_no_second_history_and_the_latest_directories_continue(int replicas, int copies)
+    [InlineData(1, 1, "fsync")]
+    [InlineData(1, 1, "os")]
+    [InlineData(4, 3, "fsync")]
+    [InlineData(4, 4, "fsync")]
+    public async Task Old_copies_start_no_second_history_and_the_latest_directories_continue(int replicas, int copies, string durability)
     {
+        _durability = durability;
         await using var nodes = await WithCopiesAsync(replicas);
         Swap(nodes, copies);
 
@@ -61,21 +67,63 @@ public sealed class CopiedDataDirectoryTests
 
         await PutAsync(nodes, "monday");
 
-        await Eventually.Holds(() => Directory.GetFiles(nodes.Directory, "*.last-vote").Length == 1);
+        await Eventually.Holds(() => !File.ReadAllText(LastVoteOf(nodes)).EndsWith(" 0\n", StringComparison.Ordinal));
     }
 
     [Fact]
-    public async Task A_damaged_file_counts_as_empty()
+    public async Task A_node_does_not_start_with_a_damaged_file_until_that_is_deleted()
     {
         await using var nodes = await WithCopiesAsync(replicas: 1);
+        await File.WriteAllTextAsync(LastVoteOf(nodes), "genesis x\n");
 
-        await File.WriteAllBytesAsync(Assert.Single(Directory.GetFiles(nodes.Directory, "*.last-vote")), [.. "genesis x\n"u8, 0xff, 0]);
+        var problem = await Assert.ThrowsAsync<ConfigurationProblemException>(() => StartAsync(nodes));
 
+        Assert.Contains("cannot show whether the data directory is an old copy: it is damaged", problem.Message, StringComparison.Ordinal);
+        File.Delete(LastVoteOf(nodes));
         await AssertContinuesAsync(nodes);
     }
 
+    [PlatformFact(Needs.Unix)]
+    [System.Runtime.Versioning.UnsupportedOSPlatform("windows")]
+    public async Task In_a_folder_that_others_can_write_a_node_trusts_no_file_and_reports_that_it_notes_no_vote()
+    {
+        await using var nodes = await WithCopiesAsync(replicas: 1);
+        File.SetUnixFileMode(nodes.Directory, File.GetUnixFileMode(nodes.Directory) | UnixFileMode.OtherWrite);
+
+        var problem = await Assert.ThrowsAsync<ConfigurationProblemException>(() => StartAsync(nodes));
+        File.Delete(LastVoteOf(nodes));
+        await AssertContinuesAsync(nodes);
+
+        Assert.Contains("other users can write", problem.Message, StringComparison.Ordinal);
+        var finding = Assert.Single((await HealthOfAsync(nodes.Nodes[0])).Findings, one => one.Code == ReplicaCondition.LastVoteNotNoted);
+        Assert.Contains("other users can write", finding.Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("fsync")]
+    [InlineData("os")]
+    public async Task A_first_start_that_is_put_back_does_not_count_for_a_replica_that_has_run(string durability)
+    {
+        _durability = durability;
+        await using var nodes = new TestNodes(1);
+        nodes.UseGenesisFile();
+        await StartAsync(nodes);
+        // What a crash would leave.
+        var noted = await File.ReadAllBytesAsync(LastVoteOf(nodes));
+        await StopAsync(nodes);
+        await File.WriteAllBytesAsync(LastVoteOf(nodes), noted);
+        Directory.Delete(DataOf(nodes, 0), recursive: true);
+
+        FirstStart.Write(Path.Combine(nodes.Directory, FirstStart.FileNameOf(default)));
+        await StartAsync(nodes);
+
+        await AssertBlankAsync(nodes.Nodes[0]);
+    }
+
+    private static string LastVoteOf(TestNodes nodes) => Assert.Single(Directory.GetFiles(nodes.Directory, "*.last-vote"));
+
     /// <summary>A stopped chain that has acknowledged "tuesday" after its directories were copied.</summary>
-    private static async Task<TestNodes> WithCopiesAsync(int replicas, Func<TestNodes, Task>? afterCopying = null)
+    private async Task<TestNodes> WithCopiesAsync(int replicas, Func<TestNodes, Task>? afterCopying = null)
     {
         var nodes = new TestNodes(replicas);
         nodes.UseGenesisFile();
@@ -91,7 +139,7 @@ public sealed class CopiedDataDirectoryTests
         return nodes;
     }
 
-    private static async Task AssertContinuesAsync(TestNodes nodes)
+    private async Task AssertContinuesAsync(TestNodes nodes)
     {
         await StartAsync(nodes);
         foreach (var node in nodes.Nodes.Values)
@@ -108,10 +156,10 @@ public sealed class CopiedDataDirectoryTests
 
     private static async Task<NodeHealth> HealthOfAsync(IOperatedNode node) => NodeHealth.Of(node, await node.ReportAsync(false, default));
 
-    private static async Task StartAsync(TestNodes nodes)
+    private async Task StartAsync(TestNodes nodes)
     {
         foreach (var replica in nodes.Genesis.Committee.Validators)
-            await nodes.StartAsync(replica.Index, "durability = fsync");
+            await nodes.StartAsync(replica.Index, $"durability = {_durability}");
     }
 
     private static Task StopAsync(TestNodes nodes) => Task.WhenAll(nodes.Nodes.Values.Select(node => node.StopAsync()));

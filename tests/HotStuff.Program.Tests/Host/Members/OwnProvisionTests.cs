@@ -23,7 +23,7 @@ public sealed class OwnProvisionTests : IDisposable
             (await ProvisionAsync(name, "--signers", "--authority", _owners.FileOf(name, "authority.key"))).Succeeded();
 
         string[] alpha = [.. Files("alpha").Select(File.ReadAllText)];
-        Assert.Equal(["genesis.json", "replica-1.key.first-start"], Files("beta").Where(file => alpha.Contains(File.ReadAllText(file))).Select(Path.GetFileName).Distinct().Order());
+        Assert.Equal(["genesis.json"], Files("beta").Where(file => alpha.Contains(File.ReadAllText(file))).Select(Path.GetFileName).Distinct().Order());
         Assert.DoesNotContain(Files("alpha"), file => Path.GetFileName(file) is "authority.key" or "member.key");
         Assert.Equal(Out("alpha", "alpha.example/signer/replica-0.key"), Assert.Single(Files("alpha"), file => file.EndsWith("-0.key", StringComparison.Ordinal)));
         var settings = NodeSettings.From(NodeConfiguration.Load(Out("alpha", "alpha.example/node/replica.conf"), new Dictionary<string, string>()));
@@ -117,6 +117,29 @@ public sealed class OwnProvisionTests : IDisposable
         Assert.Empty(Directory.GetDirectories(_owners.FileOf("alpha", "")));
     }
 
+    [PlatformFact(Needs.Ecdsa)]
+    public async Task A_refused_provision_leaves_the_first_start_for_the_next_one()
+    {
+        await _owners.FoundAsync();
+        Assert.Contains("systemd hides", (await ProvisionAsync("alpha", "--backups", "/home/alpha")).FailedWith(2), StringComparison.Ordinal);
+
+        Assert.DoesNotContain("hotstuff found", (await ProvisionAsync("alpha")).Succeeded(), StringComparison.Ordinal);
+
+        Assert.Equal(Out("alpha", "alpha.example/node/replica-0.key.first-start"), Assert.Single(MarksOf("alpha")));
+    }
+
+    [PlatformFact(Needs.Ecdsa)]
+    public async Task A_member_key_that_is_two_days_old_founds_no_chain_and_provision_names_the_command_that_does()
+    {
+        await _owners.FoundAsync();
+        FirstStart.Write(_owners.FileOf("alpha", "member.key.first-start"), DateTimeOffset.UtcNow.AddDays(-2));
+        File.Delete(_owners.FileOf("alpha", "replica-0.key"));
+
+        Assert.Contains("--replica 0 hotstuff found", (await ProvisionAsync("alpha")).Succeeded(), StringComparison.Ordinal);
+
+        Assert.Empty(MarksOf("alpha"));
+    }
+
     [Fact]
     public async Task A_key_that_is_no_authority_of_the_chain_signs_no_grant()
     {
@@ -135,6 +158,8 @@ public sealed class OwnProvisionTests : IDisposable
 
         Assert.Contains("besides --authorities, the chain has the new authority", result.FailedWith(0), StringComparison.Ordinal);
     }
+
+    private string[] MarksOf(string owner) => Directory.GetFiles(_owners.FileOf(owner, ""), "*.first-start", SearchOption.AllDirectories);
 
     private string Out(string owner, string file = "") => Path.GetFullPath(Path.Combine(_owners.FileOf(owner, "production"), file));
 

@@ -229,7 +229,7 @@ public sealed class PrintedStepTests
         hotstuff member create alpha --host 127.0.0.1 --authority
         hotstuff member assemble alpha.member.json --chain rejected --machine kv
         hotstuff member check genesis.json
-        rm genesis.json replica-0.key.first-start
+        rm genesis.json
         hotstuff member assemble alpha.member.json --chain shop --machine kv
         hotstuff member check genesis.json
         rm replica-0.key.first-start replica-0.key
