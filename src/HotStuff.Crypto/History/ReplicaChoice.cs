@@ -33,7 +33,9 @@ internal sealed record ReplicaChoice(ReplicaId Self, EpochChain Known)
         return (!isSalvage && (HasVoted || Known.Latest.FindNode(Self) is null))
             || Trusted.Any(committee => witnesses.Count(committee.Contains) >= Needed(committee));
 
-        int Needed(Committee committee) => isSalvage && HasTakenPart ? committee.Quorum : committee.OneHonest;
+        int Needed(Committee committee) => isSalvage && HasTakenPart ? committee.Quorum
+            : isSalvage ? Math.Clamp(committee.Validators.Count(peer => peer != Self), committee.OneHonest, committee.MinWitnesses)
+            : committee.OneHonest;
     }
 
     /// <summary>Whether a signed end that differs from a known one shows that the chain has given up this node's history.</summary>

@@ -29,7 +29,9 @@ public static class Hunter
         try
         {
             if (hunt == StoryMutations.Hunt)
-                StorySearch.Run(StorySearch.Short);
+                StorySearch.Run(Cast.Four, StorySearch.Short);
+            else if (hunt == StoryMutations.OtherSizes)
+                Array.ForEach(Cast.Others, cast => StorySearch.Run(cast, StorySearch.Shorter));
             else
                 (NodeHunts.Searches.GetValueOrDefault(hunt) ?? Hunts[hunt])();
             return null;

@@ -23,7 +23,8 @@ internal sealed class Moment(int id, string name, Moment? before, Block[] added,
 
     public bool IsCommand => before is not null && !Last.IsOpening;
 
-    public bool IsOfOne => epochs.Latest.Committee.Size == 1;
+    /// <summary>Whether the founder is the only honest validator.</summary>
+    public bool IsOfFounder => epochs.Latest.Committee.Size <= 2;
 
     public bool HasRevocation { get; init; }
 

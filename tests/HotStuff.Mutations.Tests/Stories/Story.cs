@@ -29,8 +29,6 @@ internal sealed record SalvageFile(VerifiedSalvage Salvage, Moment Opening, Mome
 /// </summary>
 internal sealed record Story(Member[] Members, Moment Head, Bounds Left)
 {
-    public const int Hostile = 3;
-
     public static int[] Honest { get; } = [0, 1, 2];
 
     /// <summary>Where the chain was when a salvage began.</summary>
@@ -53,8 +51,8 @@ internal sealed record Story(Member[] Members, Moment Head, Bounds Left)
             var drafts = Left.Restores > 0 || Who(one => one.Nonce is not null).Length > 1 ? Left.Drafts : 0;
             var isMemoryRead = Left.Restores + drafts > 0;
             var members = Array.ConvertAll(Members, one => $"{one.Disk.Id},{(isMemoryRead ? one.Memory.Id : 0)},{one.Nonce},{one.Moved?.Id}");
-            // Only an epoch of one validator tells the founder from member 1.
-            if (Left is { Restores: 0, Mishaps: 0 } && Array.TrueForAll(Members, one => !one.Disk.IsOfOne && one.Moved?.IsOfOne != true))
+            // Only an epoch of one or two validators tells the founder from member 1.
+            if (Left is { Restores: 0, Mishaps: 0 } && Array.TrueForAll(Members, one => !one.Disk.IsOfFounder && one.Moved?.IsOfFounder != true))
                 Array.Sort(members, 0, 2, StringComparer.Ordinal);
             return string.Join(
                 ' ',
@@ -64,20 +62,16 @@ internal sealed record Story(Member[] Members, Moment Head, Bounds Left)
         }
     }
 
-    /// <summary>A member's replica. That of member 2 is replaced by r4.</summary>
-    public static ReplicaId ReplicaOf(int member, EpochChain epochs) => new(member == 2 && epochs.Latest.Find(new(4)) is not null ? 4 : member);
-
-    /// <summary>Whether these members and the hostile one are a quorum of the latest epoch.</summary>
-    public static bool IsQuorum(IEnumerable<int> members, EpochChain epochs) =>
-        members.Append(Hostile).Count(member => epochs.Latest.Committee.Contains(ReplicaOf(member, epochs))) >= epochs.Latest.Committee.Quorum;
-
     public bool HasBegun(Moment moment) => Head.Includes(moment) || Array.Exists(FormerHeads, head => head.Includes(moment));
 
     public int[] Who(Func<Member, bool> matches) => Array.FindAll(Honest, i => matches(Members[i]));
 
     /// <summary>The replicas that send an end: the hostile one, and the running ones that have followed it.</summary>
-    public List<ReplicaId> WitnessesOf(Moment opening) =>
-        [new(Hostile), .. Who(one => one.Nonce is null && one.Disk.Includes(opening)).Select(i => ReplicaOf(i, Members[i].Disk.Epochs))];
+    public List<ReplicaId> WitnessesOf(Moment opening, Cast cast) =>
+    [
+        .. cast.ReplicasOf(Cast.Hostile, opening.Epochs),
+        .. Who(one => one.Nonce is null && one.Disk.Includes(opening)).SelectMany(i => cast.ReplicasOf(i, Members[i].Disk.Epochs)),
+    ];
 
     public Story After(string step, int[] who, Func<Member, int, Member> change) => this with
     {

@@ -18,8 +18,9 @@ internal sealed class StoryChain
     private readonly byte[] _authority = HostRuntime.Default.RandomBytes(32);
     private readonly ClientAuthorities _replaced;
 
-    public StoryChain()
+    public StoryChain(Cast cast)
     {
+        Cast = cast;
         using ClientKey authority = new(Signatures.Ed25519Keys.Import(_authority)), stolen = NewKey(), renewed = NewKey();
         var limits = ChainOptions.Default.Limits with { Authorities = new([$"{authority}", $"{stolen}"]) };
         (Genesis, var keys) = KeyGenerator.Create("stories", 1, options: ChainOptions.Default with { Limits = limits });
@@ -30,6 +31,8 @@ internal sealed class StoryChain
         _replaced = new([$"{authority}", $"{renewed}"]);
         First = new(0, "genesis", null, [Block.Genesis(Id)], EpochChain.Of(Genesis), Block.GenesisCertificate(Id));
     }
+
+    public Cast Cast { get; }
 
     public Genesis Genesis { get; }
 
@@ -48,13 +51,13 @@ internal sealed class StoryChain
         return new Moment(_moments.Count + 1, key.Item2, before, [block], before.Epochs, certificate) { HasRevocation = revokes || before.HasRevocation };
     });
 
-    /// <summary>The founder admits three members. The next change replaces r2 and a stolen authority key, and there is none after it.</summary>
-    public Moment? Change(Moment before) => before.Epochs.Latest.Find(new(4)) is not null ? null : _moments.Remember((before, "change"), _ =>
+    /// <summary>The second change of the validators also replaces a stolen authority key, and there is none after it.</summary>
+    public Moment? Change(Moment before) => Cast.NextChange(before.Epochs.Latest) == Cast.Epochs.Length ? null : _moments.Remember((before, "change"), _ =>
     {
         var current = before.Epochs.Latest;
-        var (name, next) = before.IsOfOne
-            ? ("grow", NextEpoch.Draft(current, Validators(0, 1, 2, 3)))
-            : ("replace", NextEpoch.Draft(current, Validators(0, 1, 3, 4), limits: current.Limits with { Authorities = _replaced }));
+        var (name, next) = Cast.NextChange(current) == 0
+            ? ("grow", NextEpoch.Draft(current, Validators(Cast.Epochs[0])))
+            : ("replace", NextEpoch.Draft(current, Validators(Cast.Epochs[1]), limits: current.Limits with { Authorities = _replaced }));
         var change = next.ToChange(current.Limits);
         var closing = Child(before, [change]);
         var end = EndStatement.Of(Id, closing, change);

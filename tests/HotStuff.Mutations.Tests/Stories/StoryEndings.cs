@@ -13,6 +13,7 @@ internal sealed class StoryEndings(StoryChain chain)
 {
     private static readonly ReplicaId Observer = new(9);
 
+    private readonly Cast _cast = chain.Cast;
     private readonly HashSet<(Moment Head, Moment Known)> _nodes = [];
     private readonly HashSet<(EpochChain Head, EpochChain Known, EpochChain Hostile)> _clients = [];
     private readonly HashSet<(EpochChain Head, Moment Unused)> _unused = [];
@@ -36,13 +37,13 @@ internal sealed class StoryEndings(StoryChain chain)
         foreach (var stray in story.Members.Where(one => one.Nonce is null && one.Disk.Epochs != head.Epochs).Select(one => one.Disk.Epochs))
         {
             var voters = story.Who(one => one.RunsIn(stray) && (one.Disk != chain.First || _foundsAgain));
-            Check(!IsQuorum(voters, stray), "OneHistory", () => $"a second quorum runs in epoch {stray.Latest.Epoch.Number}");
+            Check(!_cast.IsQuorum(voters, stray), "OneHistory", () => $"a second quorum runs in epoch {stray.Latest.Epoch.Number}");
         }
 
         foreach (var unused in story.Unused.Where(one => head.Includes(one.Path[^2])))
         {
             var isSafe = head.Last.IsOpening && head.Epochs == unused.Path[^2].Epochs;
-            Check(isSafe || !Yields(ChoiceOf(Observer, head), unused, story.WitnessesOf(unused)), "Cancelled", () => $"{unused} takes or stops an observer");
+            Check(isSafe || !Yields(ChoiceOf(Observer, head), unused, story.WitnessesOf(unused, _cast)), "Cancelled", () => $"{unused} takes or stops an observer");
             if (_unused.Add((head.Epochs, unused)))
                 CheckClientStays(head.Epochs, unused.Epochs);
         }
@@ -54,12 +55,18 @@ internal sealed class StoryEndings(StoryChain chain)
         foreach (var (known, hostile) in chains.SelectMany(_ => chains, (known, hostile) => (known, hostile)).Where(two => _clients.Add((head.Epochs, two.known, two.hostile))))
         {
             foreach (var isConnected in new[] { false, true })
+            {
                 CheckClientArrives(head.Epochs, known, hostile, isConnected);
+                CheckClientBelieves(head.Epochs, known, hostile, isConnected);
+            }
+
+            if (known == hostile)
+                CheckClientIgnoresFalseFork(head.Epochs, known);
         }
     }
 
     /// <summary>While the hostile member is silent, a node that was left behind follows or stops, unless its witnesses have left.</summary>
-    private static void CheckNode(Moment head, Moment known)
+    private void CheckNode(Moment head, Moment known)
     {
         if (head.Path.FirstOrDefault(one => one.Last.IsOpening && !known.Includes(one)) is not { } opening)
             return;
@@ -69,36 +76,65 @@ internal sealed class StoryEndings(StoryChain chain)
 
         var (ended, latest) = (opening.Path[^2].Epochs, known.Epochs.Latest.Committee);
         List<ReplicaId> witnesses =
-            [.. Honest.Select(i => ReplicaOf(i, head.Epochs)).Where(one => Staying(head.Epochs, ended, one) && latest.Contains(one))];
+            [.. Honest.SelectMany(i => _cast.ReplicasOf(i, head.Epochs)).Where(one => Staying(head.Epochs, ended, one) && latest.Contains(one))];
         if (witnesses.Count >= latest.Quorum)
             Check(Yields(ChoiceOf(Observer, known), opening, witnesses), "Noticed", () => $"an observer stays at {known} in silence");
-        if (witnesses.Count > latest.OneHonest && ended == known.Epochs)
+        if (witnesses.Count > latest.MinWitnesses && ended == known.Epochs)
             Check(Yields(new(witnesses[0], ended), opening, witnesses[1..]), "Noticed", () => $"an empty disk does not get to {opening}");
     }
 
     /// <summary>One honest member has started a salvage that the others have cancelled, or none has and all are down.</summary>
-    private static void CheckClientStays(EpochChain head, EpochChain unused)
+    private void CheckClientStays(EpochChain head, EpochChain unused)
     {
         (EpochChain? Others, EpochChain? Founder, bool IsConnected)[] cases = [(head, unused, false), (head, unused, true), (null, null, true)];
-        foreach (var (others, founder, isConnected) in cases.Where(_ => unused.Latest.Committee.Size > 1))
+        foreach (var (others, founder, isConnected) in cases.Where(one => unused.Latest.Committee.Size > (one.Founder is null ? 1 : 2)))
         {
-            var chosen = Choose(head, one => one.Index == Hostile ? unused : one.Index == 0 ? founder : others, isConnected);
+            var chosen = Choose(head, one => IsHostile(one) ? unused : one.Index == 0 ? founder : others, isConnected);
             Check(chosen.Chain.End?.Statement == head.End?.Statement, "Cancelled", () => "a client follows a salvage that has not begun");
         }
     }
 
     /// <summary>A client arrives in the true history, whatever it has followed, if a quorum of its validators are honest and in it.</summary>
-    private static void CheckClientArrives(EpochChain head, EpochChain known, EpochChain hostile, bool isConnected)
+    private void CheckClientArrives(EpochChain head, EpochChain known, EpochChain hostile, bool isConnected)
     {
         var committee = known.Latest.Committee;
-        if (committee.Validators.Count(one => one.Index != Hostile && Staying(head, known, one)) < committee.Quorum)
+        if (committee.Validators.Count(one => !IsHostile(one) && Staying(head, known, one)) < committee.Quorum)
             return;
-        var chosen = Choose(known, one => one.Index == Hostile ? hostile : head, isConnected);
+        var chosen = Choose(known, one => IsHostile(one) ? hostile : head, isConnected);
         Check(
             chosen.Hesitation == Hesitation.None && chosen.Chain.End?.Statement == head.End?.Statement,
             "ClientFollows",
             () => $"a client of epoch {known.Latest.Epoch.Number} ends in epoch {chosen.Chain.Latest.Epoch.Number}: {chosen.Hesitation}");
     }
+
+    /// <summary>Whichever honest members are unreachable, a client finds enough witnesses only in the true history's latest epoch.</summary>
+    private void CheckClientBelieves(EpochChain head, EpochChain known, EpochChain hostile, bool isConnected)
+    {
+        foreach (var reachable in Enumerable.Range(0, 1 << Honest.Length))
+        {
+            var chosen = Choose(known, Shown, isConnected).Chain;
+            Check(
+                chosen.End?.Statement == head.End?.Statement || !ChoiceIn(chosen, Shown, isConnected).IsWitnessed(chosen),
+                "OneLiar",
+                () => $"the hostile member alone answers a client in epoch {chosen.Latest.Epoch.Number}");
+
+            EpochChain? Shown(ReplicaId one) => IsHostile(one) ? hostile : ((reachable >> _cast.OwnerOf(one)) & 1) == 1 ? head : null;
+        }
+    }
+
+    /// <summary>The hostile member claims another end of the client's epoch, which it cannot prove. The chain has had no salvage.</summary>
+    private void CheckClientIgnoresFalseFork(EpochChain head, EpochChain known)
+    {
+        var ended = known.Latest.Epoch;
+        if (head.Latest.Epoch <= ended || head.All.Concat(known.All).Any(epoch => epoch.Salvage is not null))
+            return;
+        var claims = known.Latest.Validators.Select(one =>
+            IsHostile(one.Replica) ? new HistoryClaim(one, IsUp: true, ended.Next, [(ended, Digest.Of([]))]) : ClaimOf(one, head));
+        var chosen = new ClientChoice(known.Latest.Committee, [.. claims], IsConnected: false).Extend(known, [new(head, IsOfValidator: true)], hasHeardAll: true);
+        Check(chosen.Chain.Latest.Epoch == head.Latest.Epoch, "ClientFollows", () => $"the hostile member's word keeps a client in epoch {ended.Number}");
+    }
+
+    private bool IsHostile(ReplicaId replica) => _cast.OwnerOf(replica) == Cast.Hostile;
 
     private static bool Staying(EpochChain head, EpochChain earlier, ReplicaId replica) =>
         head.Latest.Committee.Contains(replica) && earlier.Latest.Committee.Contains(replica);
@@ -106,12 +142,14 @@ internal sealed class StoryEndings(StoryChain chain)
     /// <summary>What a client does if each of its validators proves a chain, or is down.</summary>
     private static ChosenEpochs Choose(EpochChain known, Func<ReplicaId, EpochChain?> shown, bool isConnected)
     {
-        var validators = known.Latest.Validators;
-        var choice = new ClientChoice(known.Latest.Committee, [.. validators.Select(one => ClaimOf(one, shown(one.Replica)))], isConnected);
+        var (validators, choice) = (known.Latest.Validators, ChoiceIn(known, shown, isConnected));
         var kept = choice.LastUndenied(known) is { } last ? known.UpTo(last) : known;
         var proofs = validators.Select(one => shown(one.Replica)).OfType<EpochChain>().Select(one => new ProvenChain(one, IsOfValidator: true));
         return choice.Extend(kept, proofs, hasHeardAll: true);
     }
+
+    private static ClientChoice ChoiceIn(EpochChain known, Func<ReplicaId, EpochChain?> shown, bool isConnected) =>
+        new(known.Latest.Committee, [.. known.Latest.Validators.Select(one => ClaimOf(one, shown(one.Replica)))], isConnected);
 
     private static HistoryClaim ClaimOf(Validator validator, EpochChain? shown) => new(
         validator,

@@ -8,6 +8,7 @@ namespace HotStuff.Mutations.Tests;
 public sealed class StoryMutations(ITestOutputHelper output) : MutationTests(output, Mutants)
 {
     internal const string Hunt = "stories";
+    internal const string OtherSizes = "stories of other sizes";
 
     private const string Replica = "src/HotStuff.Crypto/History/ReplicaChoice.cs";
     private const string Restore = "src/HotStuff.Crypto/History/RestoreChoice.cs";
@@ -59,9 +60,24 @@ public sealed class StoryMutations(ITestOutputHelper output) : MutationTests(out
         new("f+1 witnesses stop a node", Replica, "Known.Latest.Committee.Quorum", "Known.Latest.Committee.OneHonest", [Hunt], ["Cancelled", "OneHistory"]),
         new("f+1 witnesses take a client from f+1 others", Client, "&& against < Committee.OneHonest", "", [Hunt], ["Cancelled"]),
         new("a client stays in a cancelled salvage", Client, "(HasContinued(claim) ?", "(false && HasContinued(claim) ?", [Hunt], ["ClientFollows"]),
+        new(
+            "f+1 answers convince a client where f is 0",
+            "src/HotStuff.Consensus/Values/Committee.cs",
+            "Math.Max(OneHonest, Math.Min(2, Size))",
+            "OneHonest",
+            [OtherSizes],
+            ["OneLiar"]),
+        new("one peer takes a node into a salvage where f is 0", Replica, "committee.MinWitnesses", "committee.OneHonest", [OtherSizes], ["OwnKnowledge"]),
+        new("one claim holds a client back where f is 0", Client, "Committee.OneHonest : Committee.MinWitnesses", "Committee.OneHonest : Committee.OneHonest", [OtherSizes], ["ClientFollows"]),
     ];
 
     public static TheoryData<string> Names => NamesOf(Mutants);
+
+    public static TheoryData<string> Sizes => [.. Cast.Others.Select(cast => cast.Name)];
+
+    private static Bounds? ChosenBounds =>
+        Environment.GetEnvironmentVariable("TEST_STORIES")?.Split(',').Select(n => int.Parse(n, CultureInfo.InvariantCulture)).ToArray()
+            is { } given ? new Bounds(given[0], given[1], given[2], given[3], given[4], given[5]) : null;
 
     [Theory]
     [MemberData(nameof(Names))]
@@ -70,12 +86,23 @@ public sealed class StoryMutations(ITestOutputHelper output) : MutationTests(out
     [Fact]
     public void No_short_story_loses_a_command_in_silence_splits_the_chain_or_revives_a_key()
     {
-        var bounds = Environment.GetEnvironmentVariable("TEST_STORIES")?.Split(',').Select(n => int.Parse(n, CultureInfo.InvariantCulture)).ToArray()
-            is { } given ? new Bounds(given[0], given[1], given[2], given[3], given[4], given[5]) : StorySearch.Short;
+        var bounds = ChosenBounds ?? StorySearch.Short;
 
-        var (states, deep) = StorySearch.Run(bounds);
+        var (states, deep) = StorySearch.Run(Cast.Four, bounds);
 
         Output.WriteLine($"{bounds}: {states} states, {deep} of them after two restores with a change of validators between them");
         Assert.NotEqual(0, deep);
+    }
+
+    [Theory]
+    [MemberData(nameof(Sizes))]
+    public void No_short_story_with_two_three_or_five_validators_does_so_or_lets_one_liar_answer_a_client(string sizes)
+    {
+        var bounds = ChosenBounds ?? StorySearch.Shorter;
+
+        var (states, _) = StorySearch.Run(Cast.Others.Single(cast => cast.Name == sizes), bounds);
+
+        Output.WriteLine($"{bounds}: {states} states");
+        Assert.InRange(states, 100, int.MaxValue);
     }
 }

@@ -9,10 +9,13 @@ internal static class StorySearch
 {
     public static Bounds Short => new(Writes: 0, Revocations: 1, Changes: 2, Restores: 2, Drafts: 2, Mishaps: 1);
 
+    /// <summary>For <see cref="Cast.Others"/>. Revocations do not depend on the number of validators.</summary>
+    public static Bounds Shorter => Short with { Revocations = 0 };
+
     /// <summary>Returns the number of states, and of those with two salvages and a change of validators between them.</summary>
-    public static (int States, int Deep) Run(Bounds bounds)
+    public static (int States, int Deep) Run(Cast cast, Bounds bounds)
     {
-        var chain = new StoryChain();
+        var chain = new StoryChain(cast);
         var (steps, endings, start) = (new StorySteps(chain), new StoryEndings(chain), chain.Write(chain.First, revokes: false));
         var open = new Queue<Story>([new([new(start, start), new(chain.First, chain.First), new(chain.First, chain.First)], start, bounds)]);
         var (seen, deep) = (new HashSet<Digest>(), 0);
@@ -26,7 +29,7 @@ internal static class StorySearch
             }
             catch (InvariantBrokenException broken)
             {
-                throw new InvariantBrokenException($"{broken.Message}, after{story}", broken);
+                throw new InvariantBrokenException($"{broken.Message}, with {cast.Name} validators, after{story}", broken);
             }
 
             deep += story.FormerHeads is [_, { Epochs.Latest: { Salvage: null } between }, ..] && between.Limits.HistoryId != default ? 1 : 0;

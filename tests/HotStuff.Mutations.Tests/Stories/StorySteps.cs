@@ -10,12 +10,13 @@ internal sealed class StorySteps(StoryChain chain)
     private static readonly int[][] Groups = [.. Quorums, [0], [1], [2]];
 
     private readonly StoryOperators _operators = new(chain);
+    private readonly Cast _cast = chain.Cast;
 
     public IEnumerable<Story> From(Story story) => Commands(story).Concat(Restores(story)).Concat(Drafts(story)).Concat(OldDisks(story))
         .Concat(Starts(story).Concat(Cancellations(story)).Concat(Ends(story)).Select(Begin));
 
-    // A lone validator and the three others are two quorums, which no rule can keep apart. So there all members act together.
-    private static int[][] GroupsAt(Story story, Moment copy) => copy.IsOfOne || story.Head.IsOfOne ? [Honest] : Groups;
+    // The founder, with or without the hostile member, and the three others are two quorums, which no rule can keep apart. So there all members act together.
+    private static int[][] GroupsAt(Story story, Moment copy) => copy.IsOfFounder || story.Head.IsOfFounder ? [Honest] : Groups;
 
     private static Bounds AfterMishap(Bounds left) => left with { Mishaps = left.Mishaps - 1 };
 
@@ -23,27 +24,30 @@ internal sealed class StorySteps(StoryChain chain)
         story.After(step, who, (_, _) => new Member(head, head)) with { Head = head, Left = left };
 
     /// <summary>The hostile member shows each replica every end that was ever signed.</summary>
-    private static IEnumerable<Story> Ends(Story story)
+    private IEnumerable<Story> Ends(Story story)
     {
         var openings = story.Past.Where(one => one.Last.IsOpening).Concat(story.Unused).ToList();
-        // While the founder is alone, the others have no replica.
-        foreach (var i in story.Who(one => one.Nonce is null).Where(i => i == 0 || !story.Head.IsOfOne))
+        // While the founder is the only honest validator, the others have no replica.
+        foreach (var i in story.Who(one => one.Nonce is null).Where(i => i == 0 || !story.Head.IsOfFounder))
         {
             var disk = story.Members[i].Disk;
-            var choice = StoryEndings.ChoiceOf(ReplicaOf(i, disk.Epochs), disk) with { HasVoted = disk.IsCommand };
+            var choice = StoryEndings.ChoiceOf(_cast.ReplicasOf(i, disk.Epochs)[0], disk) with { HasVoted = disk.IsCommand };
             foreach (var opening in openings.Where(one => !disk.Includes(one) && disk.Path.Any(own => own.Epochs == one.Path[^2].Epochs)))
             {
-                var witnesses = story.WitnessesOf(opening);
+                var witnesses = story.WitnessesOf(opening, _cast);
                 if (!StoryEndings.Yields(choice, opening, witnesses))
                     continue;
                 var isNext = opening.Path[^2].Epochs == disk.Epochs;
-                var isInRunningChain = disk == story.Head && IsQuorum(story.Who(one => one.RunsAt(story.Head)), disk.Epochs);
+                var isInRunningChain = disk == story.Head && _cast.IsQuorum(story.Who(one => one.RunsAt(story.Head)), disk.Epochs);
                 Check(story.HasBegun(opening) || (isNext && !disk.IsCommand), "Cancelled", () => $"{opening} takes or stops member {i}");
                 Check(!isInRunningChain || !story.HasBegun(opening), "OneHistory", () => $"{opening} takes member {i} out of the true history");
                 if (!isNext || !opening.Includes(disk))
                     continue;
                 var isOrdinary = opening.Epochs.Latest.Salvage is null;
-                var needsWitnesses = !isOrdinary || (!disk.IsCommand && disk.Epochs.Latest.Find(choice.Self) is not null);
+                // Where f is 0, one peer proves an ordinary end, which all have signed. And one of two validators has only one peer.
+                var needsWitnesses = isOrdinary
+                    ? !disk.IsCommand && disk.Epochs.Latest is { Committee.MaxFaulty: > 0 } epoch && epoch.Find(choice.Self) is not null
+                    : i > 0 || disk.Epochs.Latest.Committee.Size != 2;
                 Check(!needsWitnesses || witnesses.Count > 1, "OwnKnowledge", () => $"the hostile member alone takes member {i} to {opening}");
                 var last = story.Past.Append(opening).Where(one => one.Epochs == opening.Epochs).MaxBy(one => one.Path.Length)!;
                 yield return story.After($"follow {opening}", [i], (_, _) => new Member(last, last));
@@ -63,8 +67,8 @@ internal sealed class StorySteps(StoryChain chain)
         // A replica that forgets what it has signed is a fault of its own, so the other honest ones must be up to date.
         foreach (var i in Honest.Where(i => Honest.All(other => other == i || story.Members[other].RunsAt(story.Head))))
         {
-            // No rule could keep a disk of a lone validator from being a quorum.
-            foreach (var old in story.Past.Where(old => old != story.Head && (old == chain.First || !old.IsOfOne)))
+            // No rule could keep such a disk of the founder from being a quorum.
+            foreach (var old in story.Past.Where(old => old != story.Head && (old == chain.First || !old.IsOfFounder)))
                 yield return story.After($"start the disk of {old}", [i], (member, _) => new(old, member.Memory)) with { Left = AfterMishap(story.Left) };
         }
     }
@@ -73,15 +77,15 @@ internal sealed class StorySteps(StoryChain chain)
     {
         var (head, left) = (story.Head, story.Left);
         var running = story.Who(one => one.RunsIn(head.Epochs) && one.Disk != chain.First);
-        if (!IsQuorum(running, head.Epochs))
+        if (!_cast.IsQuorum(running, head.Epochs))
             yield break;
         if (left.Writes > 0)
             yield return Advance(story, "write", running, chain.Write(head, revokes: false), left with { Writes = left.Writes - 1 });
-        if (left.Revocations > 0 && !head.IsOfOne)
+        if (left.Revocations > 0 && !head.IsOfFounder)
             yield return Advance(story, "revoke", running, chain.Write(head, revokes: true), left with { Revocations = left.Revocations - 1 });
         if (left.Changes == 0 || chain.Change(head) is not { } changed)
             yield break;
-        foreach (var who in head.IsOfOne ? [Honest] : Quorums.Where(who => who.All(running.Contains)))
+        foreach (var who in head.IsOfFounder ? [Honest] : Quorums.Where(who => who.All(running.Contains) && _cast.IsQuorum(who, head.Epochs)))
             yield return Advance(story, "change the validators", who, changed, left with { Changes = left.Changes - 1 });
     }
 
@@ -96,7 +100,7 @@ internal sealed class StorySteps(StoryChain chain)
         {
             _operators.CheckWarnings(story, copy);
             _operators.CheckRehearsal(story, copy);
-            foreach (var who in GroupsAt(story, copy).Intersect(Quorums))
+            foreach (var who in GroupsAt(story, copy).Intersect(Quorums).Where(who => _cast.IsQuorum(who, copy.Epochs)))
             {
                 if (who.All(i => _operators.Restores(story.Members[i], copy)))
                 {
@@ -121,7 +125,7 @@ internal sealed class StorySteps(StoryChain chain)
         {
             var (from, approvers) = (opening.Path[^2], story.Who(one => _operators.Accepts(one, salvage)));
             Check(approvers.All(i => story.Members[i].Disk == from), "Told", () => $"a member approves {from}, although it has restored another block");
-            if (!IsQuorum(approvers, from.Epochs) || Array.Exists(story.Files, file => file.Opening == opening))
+            if (!_cast.IsQuorum(approvers, from.Epochs) || Array.Exists(story.Files, file => file.Opening == opening))
                 continue;
             yield return story.After($"approve {opening}", approvers, (one, _) => one) with
             {
@@ -138,8 +142,8 @@ internal sealed class StorySteps(StoryChain chain)
         {
             foreach (var who in GroupsAt(story, opening).Where(who => who.All(i => _operators.Accepts(story.Members[i], salvage))))
             {
-                Check(!story.HasBegun(opening) || !IsQuorum(who, opening.Epochs), "OneHistory", () => $"{opening} begins again");
-                yield return story.After($"start {opening}", who, (_, i) => opening.IsOfOne && i > 0 ? new(chain.First, chain.First) : new(opening, opening));
+                Check(!story.HasBegun(opening) || !_cast.IsQuorum(who, opening.Epochs), "OneHistory", () => $"{opening} begins again");
+                yield return story.After($"start {opening}", who, (_, i) => opening.IsOfFounder && i > 0 ? new(chain.First, chain.First) : new(opening, opening));
             }
         }
     }
@@ -147,7 +151,7 @@ internal sealed class StorySteps(StoryChain chain)
     /// <summary>A salvage begins when a quorum runs in its epoch.</summary>
     private Story Begin(Story story)
     {
-        if (Array.Find(story.Files, file => !story.HasBegun(file.Opening) && IsQuorum(story.Who(one => one.RunsAt(file.Opening)), file.Opening.Epochs))
+        if (Array.Find(story.Files, file => !story.HasBegun(file.Opening) && _cast.IsQuorum(story.Who(one => one.RunsAt(file.Opening)), file.Opening.Epochs))
             is not var (_, opening, approvedAt))
         {
             return story;
