@@ -114,9 +114,11 @@ public sealed class CopiedDataDirectoryTests
         await File.WriteAllBytesAsync(LastVoteOf(nodes), noted);
         Directory.Delete(DataOf(nodes, 0), recursive: true);
 
-        FirstStart.Write(Path.Combine(nodes.Directory, FirstStart.FileNameOf(default)));
-        await StartAsync(nodes);
+        var mark = FirstStart.PathBeside(nodes.Genesis.Source!, default);
+        FirstStart.Write(mark);
+        await nodes.StartAsync(0, $"durability = {durability}, genesis-file = {HoconPath.Quote(nodes.Genesis.Source!)}");
 
+        Assert.False(File.Exists(mark));
         await AssertBlankAsync(nodes.Nodes[0]);
     }
 
