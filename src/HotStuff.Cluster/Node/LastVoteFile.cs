@@ -143,7 +143,8 @@ internal sealed class LastVoteFile
         {
             throw new ConfigurationProblemException(
                 $"{FilePath} cannot show whether the data directory is an old copy: {problem.Message}. "
-                + "Fix that, or delete the file if the directory is the latest");
+                + "Fix that, or delete the file if the directory is the latest",
+                problem);
         }
     }
 }
