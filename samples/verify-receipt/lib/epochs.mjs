@@ -156,6 +156,6 @@ export function requireSigners(epoch, proof, statementOf) {
     check(isSigned(signer.identityKey, hex(signed.signature), ...statement), `r${signed.replica} did not sign this`);
   }
   const needed = isLasting(epoch, proof) ? epoch.validators.length - mostFaulty(epoch)
-    : proof.proves === 'value' ? minWitnesses(epoch) : mostFaulty(epoch) + 1;
+    : epoch.typedFormat >= 6 ? minWitnesses(epoch) : mostFaulty(epoch) + 1;
   check(replicas.size >= needed, `${replicas.size} replicas signed; ${needed} are needed`);
 }

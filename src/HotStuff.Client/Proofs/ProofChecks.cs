@@ -70,7 +70,10 @@ internal static class ProofChecks
                 return $"{replica} did not sign this: the {signed} differs from what it signed, or the signature is damaged";
         }
 
-        var needed = settled is null ? epoch.Committee.OneHonest : epoch.Committee.Quorum;
+        // Clients of earlier formats have stored files with one signer of two or three validators.
+        var needed = settled is not null ? epoch.Committee.Quorum
+            : epoch.Limits.Format.HasLastingReceipts ? epoch.Committee.MinWitnesses
+            : epoch.Committee.OneHonest;
         return seen.Count < needed ? $"{seen.Count} replicas signed; {needed} are needed"
             : settled is null ? known.History.WhyNotAttested(at.Epoch, at.Height, seen) ?? ""
             : known.History.WhyNotKept(at.Epoch, at.Height, settled) ?? "";

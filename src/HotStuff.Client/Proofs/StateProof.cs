@@ -53,8 +53,6 @@ public sealed class StateProof
             (Content.Epoch, Content.Height),
             [.. Content.Signatures.Select(signed => (signed.Replica, statement, signed.Signature))],
             "value, key, height, block, number of entries or epoch");
-        if (problem.Length == 0 && Content.Signatures.Length < epochs.Find(Content.Epoch)!.Committee.MinWitnesses)
-            problem = "1 replica signed; 2 are needed, so that one of them is honest";
         return problem.Length == 0 ? new ProvenValue(this) : null;
     }
 }

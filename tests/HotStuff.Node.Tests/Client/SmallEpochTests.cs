@@ -5,6 +5,7 @@ using HotStuff.ClientProtocol;
 using HotStuff.Cluster;
 using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
+using HotStuff.Crypto;
 
 namespace HotStuff.Client.Tests;
 
@@ -112,10 +113,12 @@ public sealed class SmallEpochTests
         Task NextAsync() => poller.NextAsync(_ => Request, hasMore: false, CancellationToken.None).Soon();
     }
 
-    [Fact]
-    public async Task A_proof_of_a_value_needs_two_signers()
+    [Theory]
+    [InlineData(5, "")]
+    [InlineData(Latest.Format, "1 replicas signed; 2 are needed")]
+    public async Task A_proof_of_a_value_gets_two_signers_and_needs_them_in_new_formats(int format, string expected)
     {
-        await using var cluster = await FakeCluster.StartAsync(size: 3);
+        await using var cluster = await FakeCluster.StartAsync(limits: ChainOptions.Default.Limits with { TypedFormat = format }, size: 3);
         foreach (var replica in cluster.Replicas)
         {
             var checkpoint = new TestCheckpoint(cluster.Genesis.ChainId, 9, ("a", replica == cluster[0] ? "lie" : "1"));
@@ -128,8 +131,8 @@ public sealed class SmallEpochTests
 
         Assert.Equal([1, 2], proven.Signers.Select(signer => signer.Index));
         var content = proven.Proof.Content;
-        Assert.Null(new StateProof(content with { Signatures = [content.Signatures[0]] }).Verify(cluster.Genesis, out var problem));
-        Assert.Contains("2 are needed", problem, StringComparison.Ordinal);
+        new StateProof(content with { Signatures = [content.Signatures[0]] }).Verify(cluster.Genesis, out var problem);
+        Assert.Equal(expected, problem);
     }
 
     // Each connection keeps its order, so all earlier frames have arrived after this round trip.

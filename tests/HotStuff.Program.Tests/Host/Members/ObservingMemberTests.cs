@@ -34,7 +34,7 @@ public sealed class ObservingMemberTests : IDisposable
         // The limits apply only to a member.
         Assert.Equal(hasAuthority, shown.Count(line => !line.StartsWith("warning", StringComparison.Ordinal)) > 8);
         Assert.DoesNotContain(shown, line => line.Contains("grants from others", StringComparison.Ordinal));
-        Assert.Equal(hasAuthority ? [audit.Authority] : [], observed.Limits.Authorities!.Keys.Except(limits.Authorities.Keys));
+        Assert.Equal(hasAuthority ? [audit.Authority!] : [], observed.Limits.Authorities!.Keys.Except(limits.Authorities.Keys));
         ReplicaKeyFile.Load(_owners.FileOf("audit", "replica-4.key"), observed).Dispose();
 
         var (promoting, leaving) = (new MemberDraft([audit], []), new MemberDraft([], [audit]));
