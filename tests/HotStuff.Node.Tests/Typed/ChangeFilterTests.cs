@@ -78,7 +78,8 @@ public sealed class ChangeFilterTests
     public void The_example_in_the_manual_is_the_one_that_is_tested()
     {
         string[] files = ["Support/Accounts.cs", "Support/Gifts.cs", "RightsTests.cs", "ReceiptTests.cs"];
-        var source = files.SelectMany(file => Checkout.Read($"tests/HotStuff.Node.Tests/Typed/{file}").Split('\n')).Select(line => line.Trim()).ToList();
+        var source = files.Select(file => $"Node.Tests/Typed/{file}").Append("PublicApi.Tests/Samples/ParticipantTests.cs")
+            .SelectMany(file => Checkout.Read($"tests/HotStuff.{file}").Split('\n')).Select(line => line.Trim()).ToList();
 
         var pages = Checkout.Read("docs/build/rights.md") + Checkout.Read("docs/build/receipts.md");
         var shown = pages.Split("```csharp").Skip(1).SelectMany(block => block.Split("```")[0].Split('\n')).ToList();

@@ -21,15 +21,6 @@ public sealed class ParticipantTests : IDisposable
     }
 
     [Fact]
-    public void The_code_of_the_section_is_in_this_file()
-    {
-        var own = Checkout.Read("tests/HotStuff.PublicApi.Tests/Samples/ParticipantTests.cs").Split('\n').Select(line => line.Trim());
-        var code = Checkout.Read("docs/build/rights.md").Split("## Serve a participant")[1].Split("```csharp")[1].Split("```")[0];
-
-        Assert.Empty(code.Split('\n').Select(line => line.Trim()).Except(own));
-    }
-
-    [Fact]
     public async Task Its_member_cannot_act_for_a_participant_which_continues_with_another_members_grant()
     {
         var (alpha, beta) = (await CreateKeyAsync("alpha"), await CreateKeyAsync("beta"));
