@@ -63,6 +63,7 @@ public sealed class InvoiceBook : TypedStateMachine
         var (invoice, buyer) = (Query(new GetInvoice(sell.Sender, sell.Id)).Invoice, FindChainOwner(sell.Buyer)?.Id);
         Refuse(invoice.Payee != Member, InvoiceProblem.NotEntitled);
         Refuse(buyer is null || buyer == invoice.Payer || invoice.State != InvoiceState.Unpaid, InvoiceProblem.Invalid);
+        Refuse(_documents.StatusOf(invoice.Document).IsErased, InvoiceProblem.NotDelivered);
         _documents.Revoke(invoice.Document, Member);
         _documents.Grant(invoice.Document, buyer);
         return _invoices[(invoice.Document.Sender, invoice.Id)] = invoice with { Payee = buyer };

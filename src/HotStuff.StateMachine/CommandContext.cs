@@ -53,6 +53,9 @@ public readonly record struct CommandContext
     /// <inheritdoc cref="QueryContext.UsersHaveMembers"/>
     internal bool UsersHaveMembers { get; init; }
 
+    /// <inheritdoc cref="ProtocolLimits.SessionMark"/>
+    internal ulong HistoryMark { get; init; }
+
     /// <summary>See <see cref="ChainFormat.BeginsVersionsInSteps"/>. False for a chain in memory, where no host adds the blocks.</summary>
     internal bool BeginsVersionsInSteps { get; init; }
 

@@ -25,8 +25,8 @@ public static class SimulatedValues
         var commitment = new byte[ValueRow.CommitmentBytes];
         random.NextBytes(commitment);
         var until = eraseAt is { } time ? DateTimeOffset.FromUnixTimeMilliseconds(time.ToUnixTimeMilliseconds()) : eraseAt;
-        var value = new NewValue(Ids.PackFrom(commitment.AsSpan(0, Ids.Bytes).ToArray()), commitment, Length, until);
         var sender = (await client.QueryAsync(new GetPrivatePeers())).Self;
+        var value = new NewValue(Ids.PackFrom(commitment.AsSpan(0, Ids.Bytes).ToArray(), client.Client), commitment, Length, until);
         var registration = await client.SendAsync(new RegisterPrivateValues([.. readers], [value]));
         return registration.Rejections is [var rejection]
             ? throw Refusals.Of(rejection.Problem!.Value, rejection.Detail!)

@@ -61,7 +61,7 @@ internal sealed class Sharer(Holder holder, Opener opener)
         if (start.Length > PrivateValue.MaxLength)
             throw TooLarge();
         var holding = await holder.HoldingOfAsync(await holder.SelfAsync(cancel), cancel);
-        var id = Ids.NewPack(holder.Runtime);
+        var id = holder.Chain.NewPack(holder.Runtime);
         using var draft = holding.Shelf.CreateDraft();
         using var hash = Commitment.Begin(holding.Self, id);
         foreach (var part in new[] { holder.Runtime.RandomBytes(Commitment.SaltBytes), start })
@@ -112,7 +112,7 @@ internal sealed class Sharer(Holder holder, Opener opener)
         try
         {
             var holding = await holder.HoldingOfAsync(await holder.SelfAsync(CancellationToken.None), CancellationToken.None);
-            var first = Ids.NewPack(holder.Runtime);
+            var first = holder.Chain.NewPack(holder.Runtime);
             foreach (var (index, share) in pack.Index())
             {
                 var (id, length) = (Ids.InPack(first, index), share.Salted.Length - Commitment.SaltBytes);

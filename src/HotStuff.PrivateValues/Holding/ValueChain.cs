@@ -23,6 +23,8 @@ internal sealed class ValueChain(IHotStuffClient client)
 
     private int Room => ClientCapabilities.MaxCommandBytesOf(client) - OtherBytes;
 
+    public Guid NewPack(HostRuntime runtime) => Ids.NewPack(runtime, client);
+
     public Task<T> ReadAsync<T>(IQuery<T> query, CancellationToken cancellation) => ExplainAsync(_typed.ReadAsync(query, cancellation));
 
     public Task<T> SendAsync<T>(ICommand<T> command, CancellationToken cancellation) =>

@@ -16,24 +16,35 @@ internal static class Ids
     /// <summary>The third group of each value's id. Its first digit is the version of custom UUIDs, which random ones never have.</summary>
     public const ushort Mark = 0x8e5f;
 
+    private const int HistoryAt = 8;
+
     private static readonly SearchValues<char> Digits = SearchValues.Create("0123456789abcdef");
 
     public static bool IsMember(string? id) => id is { Length: 2 * MemberBytes } && !id.AsSpan().ContainsAnyExcept(Digits);
 
     /// <summary>It starts with the time, so that the replicas add new rows next to each other.</summary>
-    public static Guid NewPack(HostRuntime runtime)
+    public static Guid NewPack(HostRuntime runtime, IHotStuffClient chain)
     {
         Span<byte> bytes = stackalloc byte[Bytes];
         BinaryPrimitives.WriteInt64BigEndian(bytes, runtime.Time.GetUtcNow().ToUnixTimeMilliseconds() << 16);
         runtime.FillRandom(bytes[8..]);
-        return PackFrom(bytes);
+        return PackFrom(bytes, chain);
     }
 
-    public static Guid PackFrom(Span<byte> bytes)
+    public static Guid PackFrom(Span<byte> bytes, IHotStuffClient chain)
     {
+        if (ClientCapabilities.Of(chain).Limits()?.SessionMark is { } history and not 0)
+            BinaryPrimitives.WriteUInt32BigEndian(bytes[HistoryAt..], (uint)history);
         BinaryPrimitives.WriteUInt16BigEndian(bytes[6..], Mark);
         return PackOf(Read(bytes));
     }
+
+    /// <summary>
+    /// After a restore, a new id names the chain's history. Otherwise a sender could register the id of a lost value again, and erase it,
+    /// to destroy the copies that its readers have set aside.
+    /// </summary>
+    public static bool IsOfHistory(Guid id, ulong history) =>
+        history == 0 || BinaryPrimitives.ReadUInt32BigEndian(BytesOf(id).AsSpan(HistoryAt)) == (uint)history;
 
     public static Guid PackOf(Guid id) => InPack(id, 0);
 

@@ -127,7 +127,7 @@ internal class ValueLedger(TypedStateMachine machine, Func<int, ReaderShare> sha
         }
 
         Entries.Delete(LedgerKeys.Row(row.Sender, row.Id));
-        if (row.Request.Length > 0)
+        if (row.Request.Length > 0 && FindRequest(row.Sender, row.Request) == row.Id)
             Entries.Delete(LedgerKeys.Request(row.Sender, row.Request));
         var pack = Ids.PackOf(row.Id);
         var hasMore = Entries.Contains(LedgerKeys.Row(row.Sender, Ids.InPack(pack, Ids.IndexOf(row.Id) + 1)));

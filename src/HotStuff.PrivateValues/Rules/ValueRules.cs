@@ -127,8 +127,15 @@ internal sealed class ValueRules(MachineState state, PrivateValueTable table)
             throw Refusals.Invalid($"the value {value.Id} is malformed, or its id is in use");
         }
 
-        if (value.Request is { } request && Ledger.FindRequest(sender, request) is { } earlier)
+        // No command has succeeded with a value that was erased unused, so a retry needs a new one.
+        if (value.Request is { } request && Ledger.FindRequest(sender, request) is { } earlier
+            && Ledger.Find(sender, earlier) is not { IsErased: true, Stage: Stage.Registered })
+        {
             return new Rejection(value.Id, Earlier: earlier);
+        }
+
+        if (state.Tracker is not null && !Ids.IsOfHistory(value.Id, state.Context.HistoryMark))
+            return new Rejection(value.Id, PrivateValueProblem.ValueUnavailable, "the chain was restored meanwhile: share the value again");
         var eraseAt = value.EraseAt?.ToUnixTimeMilliseconds() ?? ValueRow.Never;
         if (eraseAt <= Ledger.Now)
             return new Rejection(value.Id, PrivateValueProblem.ValueInvalid, "the time of erasure has passed");

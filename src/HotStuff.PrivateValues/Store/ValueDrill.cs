@@ -77,7 +77,7 @@ internal sealed class ValueDrill(DrilledState state)
             named.Add("...");
         return (lost > 0, lost > 0
             ? $"{NameOf(member)} lacks {lost} of its {intact + lost} private values: {string.Join(", ", named)}"
-            : $"The private values of {NameOf(member)} are complete: {intact} intact, and {erased} erased since the backup");
+            : $"The private values of {NameOf(member)} are complete: {intact} intact, and {erased} erased or revoked since the backup");
 
         bool IsHeld(ValueRow row) =>
             row.Holders.Any(holder => holder.State == HolderState.Holding && holder.Member.StartsWith(member, StringComparison.Ordinal));

@@ -35,6 +35,7 @@ internal readonly record struct ExecutionRules(ProtocolLimits Limits, int Versio
         Version = Version,
         EpochOwners = Owners,
         TypedFormat = Limits.TypedFormat,
+        HistoryMark = Limits.SessionMark,
         UsersHaveMembers = UsersHaveMembers,
         BeginsVersionsInSteps = Limits.Format.BeginsVersionsInSteps && !BeginsVersionsAtOnce,
         StorageQuota = Limits.StorageQuota,

@@ -8,7 +8,7 @@ public sealed class MentionedIdsTests
     [Fact]
     public void An_id_is_found_in_Base64_whatever_surrounds_it()
     {
-        var pack = Ids.NewPack(HostRuntime.Default);
+        var pack = Ids.NewPack(HostRuntime.Default, new Client.InMemoryClient(new ValueWorld.Rules()));
         for (var i = 0; i < 3 * 16 * 256; i++)
         {
             var (id, other) = (Ids.InPack(pack, i / 256 % 16), (byte)i);

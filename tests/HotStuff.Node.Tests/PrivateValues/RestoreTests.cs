@@ -117,6 +117,41 @@ public sealed class RestoreTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_restored_chain_accepts_new_values_and_no_id_of_a_lost_one()
+    {
+        var lost = await _alpha.StoreAsync(_secret, "beta");
+        var limits = new Consensus.ProtocolLimits { HistoryId = Consensus.Digest.Of("restored"u8) };
+        await using var restored = new Client.InMemoryClient(new ValueWorld.Rules(), limits);
+        var alpha = new Typed.TypedClient(restored.As("alpha"));
+
+        var again = new NewValue(lost.Id, Convert.FromHexString(lost.Commitment), lost.Length);
+        var registration = await alpha.SendAsync(new RegisterPrivateValues([], [again]));
+        var host = await new TestKit.TestPrivateValues().StartAsync(restored.As("alpha"));
+
+        Assert.Equal(PrivateValueProblem.ValueUnavailable, Assert.Single(registration.Rejections).Problem);
+        Assert.Equal(7, await host.OpenJsonAsync<int>(await host.ShareJsonAsync(7, [])));
+    }
+
+    [Fact]
+    public async Task A_retry_gets_a_new_value_once_the_first_has_expired_unused_and_then_keeps_that_one()
+    {
+        var first = await ShareAsync();
+        _world.Clock.Advance(TimeSpan.FromHours(25));
+        await _world.SettleAsync();
+
+        var second = await ShareAsync();
+        await _alpha.SendAsync(new ValueWorld.Keep(second));
+        _world.Clock.Advance(TimeSpan.FromDays(3));
+        await _world.SettleAsync();
+
+        Assert.NotEqual(first.Id, second.Id);
+        Assert.Null((await _alpha.Holder.Chain.ReadAsync(first.Sender, [first.Id], default)).Rows.GetValueOrDefault(first.Id));
+        Assert.Equal(second.Id, (await ShareAsync()).Id);
+
+        Task<PrivateValue> ShareAsync() => _alpha.Client.ShareJsonAsync(7, ["beta"], _world.Clock.GetUtcNow().AddYears(1), "order-1");
+    }
+
+    [Fact]
     public async Task A_seller_gets_its_document_back_from_the_buyer_when_a_restore_undoes_the_sale()
     {
         var value = await _alpha.StoreAsync(_secret, "alpha");

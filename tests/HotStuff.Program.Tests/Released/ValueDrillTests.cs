@@ -59,7 +59,7 @@ public sealed class ValueDrillTests : IDisposable
     {
         var beforeErasure = new Height(85);
 
-        Assert.Contains("and 1 erased since the backup", Drill([PathOf("alpha")], beforeErasure), StringComparison.Ordinal);
+        Assert.Contains("and 1 erased or revoked since the backup", Drill([PathOf("alpha")], beforeErasure), StringComparison.Ordinal);
         Array.ForEach(Directory.GetFiles(PathOf("alpha"), "erased-*", SearchOption.AllDirectories), File.Delete);
         Assert.Contains("alpha lacks 1 of", Assert.Throws<StoreException>(() => Drill([PathOf("alpha")], beforeErasure)).Message, StringComparison.Ordinal);
     }
