@@ -96,7 +96,8 @@ internal sealed class EpochChain
     internal string? ConflictWith(Handover handover) =>
         History.EndOf(handover.End.Epoch) is { } known && handover.End.Statement is var other && other != known && IsSigned(handover)
             ? $"there are two conflicting histories: the keys of epoch {known.Epoch.Number} have signed its end both at height "
-                + $"{known.Height.Number} (block {known.Closing}) and at height {other.Height.Number} (block {other.Closing})"
+                + $"{known.Height.Number} (block {known.Closing}) and at height {other.Height.Number} (block {other.Closing}); "
+                + "a restore has given one up, or retired keys have forged one"
             : null;
 
     internal bool IsSigned(Handover handover) =>

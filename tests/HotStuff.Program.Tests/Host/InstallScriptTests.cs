@@ -50,6 +50,22 @@ public sealed class InstallScriptTests : IDisposable
     }
 
     [PlatformFact(Needs.Unix)]
+    public async Task The_signer_forgets_what_it_has_signed_only_when_a_salvage_begins()
+    {
+        (await InProcess.RunAsync("provision", "--hosts", "a", "--signers", "--out", _directory.File("out"))).Succeeded();
+        var (id, record) = ($"{Home}/node/data/restore.id", Directory.CreateDirectory($"{Home}/signer/signer").FullName);
+        await File.WriteAllTextAsync($"{record}/record", "votes");
+
+        await InstallAsync(restore: $"mkdir -p {Home}/node/data/CURRENT", "good.backup");
+        await InstallAsync(restore: $"echo 7-a-b > {id}", "good.backup", "--lost-chain");
+        await InstallAsync(restore: "false", "--salvage", "-");
+        Assert.NotEmpty(Directory.GetFiles(record));
+
+        Assert.Contains("systemctl stop hotstuff-signer\n", await InstallAsync(restore: $"rm {id}", "--salvage", "-"), StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFiles(record));
+    }
+
+    [PlatformFact(Needs.Unix)]
     public async Task Nothing_is_installed_while_the_volume_of_the_archive_is_not_mounted()
     {
         (await InProcess.RunAsync("provision", "--hosts", "a", "--archive", Volume, "--out", _directory.File("out"))).Succeeded();

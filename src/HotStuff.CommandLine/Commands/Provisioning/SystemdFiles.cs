@@ -240,6 +240,7 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
 
     private string Restore() =>
         $"""
+        awaited=$(cat node/data/{RestoredStore.IdFile} 2> /dev/null || true)
         if [ $# -gt 0 ]; then
           touch restoring{string.Concat(OwnCopies)}
           (cd "$caller" && runuser -u {NodeUser} -- {Program} {machine.RestoreArguments($"{Home}/node", $"{Home}/node/data")})
@@ -251,6 +252,11 @@ internal sealed class SystemdFiles(ReplicaMachine machine)
         # Replicas that start without their data would begin a new history, and acknowledge commands in it.
         if [ -e restoring ] && ! [ -e node/data/CURRENT ]; then
           echo "install: nothing is restored, so nothing was started: repeat the restore, or delete {Home}/restoring" >&2; exit 1
+        fi
+        # The salvage may repeat the number of a lost epoch, in which the signer would refuse to sign again.
+        if [ -n "$awaited" ] && [ -d signer/signer ]; then
+          systemctl stop {UnitOf(ReplicaMachine.Signer)} || true
+          rm -f signer/signer/*
         fi
         rm -f restoring
         """;

@@ -31,7 +31,7 @@ internal static class OwnerRules
     public static string? MissingConsent(EpochTerms current, EpochTerms next, Func<ReplicaId, bool> hasApproved) =>
         (from owner in OwnerTransition.AllOf(current, next)
          where !owner.IsVouchedFor && owner.NewHolders.Any() && !owner.Approvers.Any(hasApproved)
-         select $"{owner.After.Name} must approve its new keys with the current key of {string.Join(" or ", owner.Approvers)}; "
+         select $"{owner.After.Name} must approve its new keys with the earlier key of {string.Join(" or ", owner.Approvers)}; "
              + $"if that key is lost, draft again with --vouch-for {owner.After.Name}").FirstOrDefault();
 
     /// <summary>Explains why an operator must not sign; null if it may. These are the checks that replicas cannot make.</summary>

@@ -42,7 +42,10 @@ internal sealed class CarriedKeys(EpochConfiguration kept, EpochConfiguration lo
     [
         .. Revocations.Select(one => $"The salvage revokes the client key {one.Key} again."),
         .. Retired.Select(key => $"The salvage retires the authority key {key} again."),
-        .. Rotated.Select(validator => $"The salvage gives {validator.Replica} its later keys again."),
+        .. Rotated.Select(validator => $"The salvage gives {validator.Replica} its later keys again."
+            + (kept.Limits.Owners.Of(validator.Replica) is { } owner
+                ? $" Unless {owner.Name} can still approve with the earlier key, draft with --vouch-for {owner.Name}."
+                : "")),
         .. ByAuthority.Where(same => same.Count() > Share).Select(same =>
             $"warning: {same.Count() - Share} more revocations of the authority {same.Key} do not fit in the salvage: "
             + "draft it with --replace-authority"),
