@@ -29,6 +29,10 @@ internal readonly record struct Requester(byte[] Caller, byte[] Accounts)
         }
 
         var name = Fingerprint.OfBytes([.. grant.OwnerBytes.Span, .. Encoding.UTF8.GetBytes(grant.Name)]);
-        return new Requester(name, [.. grant.OwnerBytes.Span[..AccountBytes], .. name.AsSpan(0, AccountBytes)]);
+        // Its member can give another key the same name. That key must not store responses that the first would take for its own.
+        var isNamedByKey = context.TypedFormat >= 6 && grant.Name.Length == 2 * grant.ClientKey.Length
+            && grant.Name.Equals(Convert.ToHexString(grant.ClientKey.Span), StringComparison.OrdinalIgnoreCase);
+        var caller = isNamedByKey ? Fingerprint.OfBytes([.. grant.OwnerBytes.Span, 0xff, .. grant.ClientKey.Span]) : name;
+        return new Requester(caller, [.. grant.OwnerBytes.Span[..AccountBytes], .. name.AsSpan(0, AccountBytes)]);
     }
 }

@@ -31,11 +31,15 @@ public sealed class ParticipantTests : IDisposable
         await shipper.SendAsync(new Issue("b1"));
 
         // The member signs a grant with the participant's name for a key of its own, and also tries the participant's grant.
-        var impostor = Connect(cluster, "thief", await GrantAsync(cluster, thiefKey, "alpha"));
-        var refusal = await Assert.ThrowsAsync<RefusedException>(() => impostor.SendAsync(new Endorse("b1", thiefKey)));
+        var impostor = Connect(cluster, "thief", await GrantAsync(cluster, thiefKey, "alpha", name: shipperKey));
+        var refusal = await Assert.ThrowsAsync<RefusedException>(() => impostor.SendAsync(new Endorse("b1", thiefKey), "sale-1"));
         Assert.True(refusal.Is(Problem.NotYours));
         var mismatch = Assert.ThrowsAny<HotStuffException>(() => Connect(cluster, "thief", $"{shipperKey}-alpha.grant"));
         Assert.Contains("key", mismatch.Message, StringComparison.Ordinal);
+
+        // The refusal that the member has stored under the same identifier is not the participant's.
+        await shipper.SendAsync(new Endorse("b1", thiefKey), "sale-1");
+        await impostor.SendAsync(new Endorse("b1", shipperKey));
 
         await Connect(cluster, "shipper", await GrantAsync(cluster, shipperKey, "beta")).SendAsync(new Endorse("b1", thiefKey));
         await impostor.SendAsync(new Endorse("b1", shipperKey));
@@ -43,11 +47,11 @@ public sealed class ParticipantTests : IDisposable
 
     private Task<string> CreateKeyAsync(string name) => GrantCommands.CreateKeyAsync(_directory.File($"{name}.key"));
 
-    private async Task<string> GrantAsync(TestCluster cluster, string key, string member)
+    private async Task<string> GrantAsync(TestCluster cluster, string key, string member, string? name = null)
     {
         var file = $"{key}-{member}.grant";
         (await HotStuffProcess.RunAsync(
-            "grant", key, "--authority", _directory.File($"{member}.key"), "--name", "shipper", "--until", "2999-12-31",
+            "grant", key, "--authority", _directory.File($"{member}.key"), "--name", name ?? key, "--until", "2999-12-31",
             "--genesis", cluster.GenesisFile, "--out", _directory.File(file))).Succeeded();
         return file;
     }
