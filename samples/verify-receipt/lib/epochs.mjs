@@ -53,8 +53,8 @@ function readHandover(handover, index) {
     do [length, factor] = [length + body[at] % 128 * factor, factor * 128]; while (body[at++] >= 128);
     parts.push(body.subarray(at, at += length));
   }
-  check(isChange && at === body.length && header.readUInt32BE(28) === at && header.readUInt32BE(24) % 2 ** 31 === parts.length,
-    `handovers[${index}] is damaged; allowed: the end of an epoch`);
+  check(isChange && at === body.length && header.readUInt32BE(28) === at && header.readUInt32BE(24) % 2 ** 31 === parts.length
+    && header.readBigInt64BE(16) > 0n, `handovers[${index}] is damaged; allowed: the end of an epoch`);
   const [number, height] = [0, 8].map(at => Number(end.readBigInt64BE(at)));
   return { number, height, signed: Buffer.concat([end, sha256(body)]), signature, parts, next: Number(header.readBigInt64BE(16)) };
 }

@@ -59,10 +59,10 @@ const valueShape = proof => object({
 });
 
 export function readProof(given) {
-  check(given.proves !== undefined || given.validators === undefined, 'the file is a genesis file; allowed: a receipt or proof');
   // Nobody has signed the rest of a web API's response.
   const name = ['receipt', 'Receipt'].find(key => isObject(given[key])) ?? '';
   const proof = name === '' ? given : given[name];
+  check(proof.proves !== undefined || proof.validators === undefined, 'the file is a genesis file; allowed: a receipt or proof');
   return (proof.proves === 'value' ? valueShape : receiptShape)(proof)(proof, name);
 }
 
