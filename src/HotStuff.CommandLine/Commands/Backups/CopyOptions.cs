@@ -9,7 +9,9 @@ namespace HotStuff.CommandLine;
 internal sealed class CopyOptions
 {
     private readonly Option<string?> _trust = NewOption.OptionalText(
-        "--trust", "A copy that you kept yourself, whose state may be used although only retired keys certify it", "SOURCE");
+        "--trust",
+        "A copy that you kept yourself: its checksums count, and its state may be used although only retired keys certify it",
+        "SOURCE");
 
     private readonly Option<string[]> _from = NewOption.RepeatableText("--from", "Also reads this running observer; can be repeated", "I");
     private readonly BackupKeyOptions _key = new();

@@ -3,10 +3,10 @@ using HotStuff.Consensus;
 namespace HotStuff.Offline;
 
 /// <summary>
-/// The checksums of a history that two copies have, or the only one, and that none contradicts. Nothing signs a checksum, so the other
-/// blocks stay unchecked: a false copy must not stop the restored replicas.
+/// The checksums of a history that all copies have, or the trusted one, and that none contradicts. Nothing signs a checksum, and a member
+/// can send any number of copies. So the other blocks stay unchecked: false copies must not stop the restored replicas.
 /// </summary>
-internal sealed class CombinedChecksums(IReadOnlyList<ChainCopy> copies, IReadOnlyList<BlockRun> runs) : IChecksumSource
+internal sealed class CombinedChecksums(IReadOnlyList<ChainCopy> copies, IReadOnlyList<BlockRun> runs, ChainCopy? trusted) : IChecksumSource
 {
     private List<Block> _loaded = [];
 
@@ -33,7 +33,7 @@ internal sealed class CombinedChecksums(IReadOnlyList<ChainCopy> copies, IReadOn
                 + "is of a replica that had diverged. The results of such blocks are not checked";
         }
 
-        return claims is [var only] && only.Count() >= Math.Min(2, copies.Count) ? only.Key : null;
+        return claims is [var only] && (only.Count() == copies.Count || only.Contains(trusted?.Name)) ? only.Key : null;
     }
 
     private Block? BlockAt(Height height)

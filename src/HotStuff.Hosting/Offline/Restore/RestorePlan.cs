@@ -25,7 +25,7 @@ internal sealed class RestorePlan
         (Descent, Start) = Choose(blocks, options, progress);
         if (options.ToHeight > Descent.Top.Height)
             throw Failure($"the copies prove only height {Descent.Top.Height.Number}, and not height {options.ToHeight.Value.Number}");
-        var checksums = new CombinedChecksums(copies, Descent.Runs);
+        var checksums = new CombinedChecksums(copies, Descent.Runs, options.Trusted);
         History = new ProvenHistory(Epochs.UpTo(Descent.Kept!.Epoch), Start.Snapshot, Descent.Kept.Certificate, Descent.Runs)
         {
             Checksums = checksums,

@@ -82,10 +82,11 @@ public sealed class RestorePlanTests : IDisposable
     }
 
     [Theory]
-    [InlineData(1, 0, true)]
-    [InlineData(1, 1, false)]
-    [InlineData(2, 1, true)]
-    public void A_checksum_needs_a_committed_block_and_two_copies_unless_there_is_only_one(int claiming, int silent, bool isTaken)
+    [InlineData(1, 0, false, true)]
+    [InlineData(2, 0, false, true)]
+    [InlineData(2, 1, false, false)]
+    [InlineData(1, 1, true, true)]
+    public void A_checksum_needs_a_committed_block_and_all_copies_or_the_trusted_one(int claiming, int silent, bool trusts, bool isTaken)
     {
         var copies = Enumerable.Range(0, claiming + silent).Select(i => BackupOf($"{i}", Blocks[..9])).ToArray();
         using var claims = new ChecksumFolder(_files.Path);
@@ -93,7 +94,7 @@ public sealed class RestorePlanTests : IDisposable
         foreach (var copy in copies[..claiming])
             copy.Checksums = claims;
 
-        var history = Plan(copies).History;
+        var history = Plan(new RestoreOptions { Trusted = trusts ? copies[0] : null }, Chain.First, copies).History;
 
         var page = history.ReadChecksums().SingleOrDefault();
         Assert.Equal(isTaken, page?.Find(history.Committed.Height) is not null);
