@@ -601,7 +601,14 @@ internal sealed class ClientTable
         var count = reader.Int32();
         Execution? execution = _limits.Format.HasReceipts ? new Execution(new Height(reader.Int64()), reader.Digest()) : null;
         if (_limits.Format.HasLastingReceipts)
-            execution = execution!.Value with { Origin = Origin.Of(reader.Int64(), reader.Digest()) };
+        {
+            var (time, member) = (reader.Int64(), reader.Digest());
+            execution = execution!.Value with { Origin = Origin.Of(time, member) };
+            // Only zeros stand for no origin, so that each state has one encoding.
+            if (execution.Value.Origin is null && (time != 0 || member != default))
+                return false;
+        }
+
         var encoded = reader.Take(reader.Int32());
         if (reader.Failed || !_sessions.TryGetValue(client, out var session)
             || BatchResults.TryRead(client, first, count, encoded.ToArray(), execution) is not { } results
