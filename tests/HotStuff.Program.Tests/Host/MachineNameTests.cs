@@ -161,7 +161,7 @@ public sealed class MachineNameTests : IDisposable
         await StartAndStopAsync(new Shop(), AddItem(1));
         File.Delete(NameFile);
 
-        await Assert.ThrowsAsync<ConfigurationProblemException>(() => StartAndStopAsync(new Library()));
+        await Assert.ThrowsAsync<ContractException>(() => StartAndStopAsync(new Library()));
         await StartAndStopAsync(new Shop(), AddItem(2));
         Assert.Equal("typed", new MachineFile(Data).Name);
 
