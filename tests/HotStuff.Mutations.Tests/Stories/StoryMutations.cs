@@ -68,7 +68,7 @@ public sealed class StoryMutations(ITestOutputHelper output) : MutationTests(out
             [OtherSizes],
             ["OneLiar"]),
         new("one peer takes a node into a salvage where f is 0", Replica, "committee.MinWitnesses", "committee.OneHonest", [OtherSizes], ["OwnKnowledge"]),
-        new("one claim holds a client back where f is 0", Client, "Committee.OneHonest : Committee.MinWitnesses", "Committee.OneHonest : Committee.OneHonest", [OtherSizes], ["ClientFollows"]),
+        new("one claim delays a client where f is 0", Client, "Committee.OneHonest : Committee.MinWitnesses", "Committee.OneHonest : Committee.OneHonest", [OtherSizes], ["ClientFollows"]),
     ];
 
     public static TheoryData<string> Names => NamesOf(Mutants);
