@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # Compiles the .proto files to C#. The result is committed, so that a build needs no protoc, which does not run on every platform.
-# PROTOC names a compiler of version 29. By default, the script downloads the one for Linux x64.
+# PROTOC names a compiler. By default, the script downloads the one for Linux x64.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# Its protoc must not be newer than the lowest Google.Protobuf in Directory.Packages.props.
-tools=2.71.0
+# Its protoc must not be newer than Google.Protobuf in Directory.Packages.props.
+tools=2.86.0
 if [ -z "${PROTOC:-}" ]; then
   cat > "$work/Tools.csproj" << PROJECT
 <Project Sdk="Microsoft.NET.Sdk">

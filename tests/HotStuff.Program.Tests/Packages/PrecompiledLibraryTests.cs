@@ -19,6 +19,7 @@ public sealed class PrecompiledLibraryTests(PackageFolder folder)
               </PropertyGroup>
               <ItemGroup>
                 <PackageReference Include="HotStuff.TestKit" Version="{folder.Version}" />
+                <PackageReference Include="Google.Protobuf" Version="3.29.3" NoWarn="NU1605" />
               </ItemGroup>
             </Project>
             """);
@@ -31,7 +32,6 @@ public sealed class PrecompiledLibraryTests(PackageFolder folder)
 
         var loaded = await shell.RunAsync("dotnet", $"{project}/built/Loaded.dll", "HotStuff.Cluster", "Akka", "Google.Protobuf");
 
-        // The tool has a newer Protobuf than the packages require.
         Assert.Equal([true, true, false], loaded.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(IsPrecompiled));
         // Other platforms cannot load a precompiled file.
         Assert.False(IsPrecompiled($"{project}/built/Akka.dll"));
