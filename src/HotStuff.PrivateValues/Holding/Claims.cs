@@ -8,6 +8,15 @@ internal sealed class Claims(HostRuntime runtime)
 {
     private readonly Dictionary<Guid, Claim> _claims = [];
 
+    public List<Guid> All
+    {
+        get
+        {
+            lock (_claims)
+                return [.. _claims.Keys.Order()];
+        }
+    }
+
     /// <summary>Claims those of the ids that are free.</summary>
     public Claim Take(IEnumerable<Guid> ids, CancellationToken cancellation)
     {

@@ -25,6 +25,7 @@ internal sealed class ShelfCheck(Holder holder, Holding holding)
         await failures.KeepAsync(holding.Eraser.ReplayAsync(cancellation));
         foreach (var name in Shelf.Names.Where(name => Shelf.EntriesOf(name).Count == 0))
             await failures.KeepAsync(Shelf.RecoverAsync(name));
+        await failures.KeepAsync(StopEndedTransfersAsync(cancellation));
         await SortAsync(Shelf.Entries);
         var problem = await TryBackupAsync(() => SortAsync(Shelf.OnlyInBackup()));
 
@@ -143,6 +144,17 @@ internal sealed class ShelfCheck(Holder holder, Holding holding)
 
     private bool IsKnown(FileEntry entry, Dictionary<Guid, ValueRow> rows) =>
         rows.TryGetValue(entry.Id, out var row) && row.Decides(holding.Self) && entry.Is(row);
+
+    /// <summary>Another host of the member may have confirmed an erasure during a transfer, which could end after the last check.</summary>
+    private async Task StopEndedTransfersAsync(CancellationToken cancellation)
+    {
+        foreach (var ids in holding.Claims.All.Chunk(ValueRules.MaxIds))
+        {
+            var (rows, _) = await holding.ReadAsync(ids, cancellation);
+            var ended = rows.Values.Where(row => row.HasEndedFor(holding.Self)).Select(row => row.Id);
+            await holding.Eraser.DeleteAsync([.. ended], isRecorded: false, cancellation);
+        }
+    }
 
     /// <summary>A restore, or another host of the member, can end the wait for a value without this host's queues.</summary>
     private async Task ForgetUnwantedAsync(CancellationToken cancellation)

@@ -31,7 +31,7 @@ public sealed class SlowHolderTests
     public async Task A_value_is_reported_while_its_transfer_lasts_and_no_longer_once_it_has_arrived()
     {
         await using var world = new ValueWorld();
-        var (network, timers) = (new Stalling(), new ManualTime());
+        var (network, timers) = (new Stalling { IgnoresDeadlines = true }, new ManualTime());
         var (alpha, beta) = (await world.StartAsync("alpha"), await world.StartAsync("beta", network));
         var value = await alpha.StoreAsync("bill", "beta");
         await alpha.WorkAsync();
@@ -52,10 +52,36 @@ public sealed class SlowHolderTests
         Assert.Equal(("bill", ""), (await beta.OpenAsync(value), beta.Problems));
     }
 
+    [Fact]
+    public async Task A_slow_transfer_leaves_no_value_whose_erasure_another_host_of_the_member_has_confirmed_meanwhile()
+    {
+        await using var world = new ValueWorld();
+        world.Nodes[1] = new NodePlace("b.example", TestAuthorities.OwnerOf("beta"), HasLeft: false);
+        var network = new Stalling();
+        var (alpha, first) = (await world.StartAsync("alpha"), await world.StartAsync("beta@1", network));
+        var second = await world.StartAsync("beta");
+        await world.SettleAsync();
+        var value = await alpha.StoreAsync("bill", "beta");
+        var holding = await first.Holder.HoldingOfAsync(alpha.Id, CancellationToken.None);
+        var fetch = holding.FetchAsync([value.Id], isDamaged: false, CancellationToken.None);
+        await network.Asked.Task.Soon();
+        await second.Client.EraseAsync(value);
+
+        await new ShelfCheck(first.Holder, holding).CleanAsync(CancellationToken.None).Soon();
+
+        Assert.False(holding.Claims.Has(value.Id));
+        Assert.Empty((await fetch.Soon()).Downloaded);
+        Assert.Equal(["alpha"], world.PlacesOf("bill"));
+    }
+
     /// <summary>Stands for a holder that sends just enough to meet each deadline.</summary>
     private sealed class Stalling : IValueNetwork
     {
         private readonly MemoryNetwork _inner = new();
+
+        public bool IgnoresDeadlines { get; init; }
+
+        public TaskCompletionSource Asked { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public TaskCompletionSource End { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -65,7 +91,8 @@ public sealed class SlowHolderTests
 
         public async Task<Stream> FetchAsync(Source holder, FetchRequest request, CancellationToken cancellation)
         {
-            await End.Task;
+            Asked.TrySetResult();
+            await End.Task.WaitAsync(IgnoresDeadlines ? CancellationToken.None : cancellation);
             return await _inner.FetchAsync(holder, request, CancellationToken.None);
         }
 
