@@ -168,10 +168,10 @@ internal sealed record NodeResources
     /// <summary>Bytes allocated on the managed heap.</summary>
     public long AllocatedBytes { get; init; }
 
-    /// <summary>Bytes sent to replicas, including frame headers; 0 with DotNetty.</summary>
+    /// <summary>Bytes sent to replicas, including frame headers.</summary>
     public long PeerBytesSent { get; init; }
 
-    /// <summary>Bytes received on the replica port; 0 with DotNetty.</summary>
+    /// <summary>Bytes received on the replica port.</summary>
     public long PeerBytesReceived { get; init; }
 
     /// <summary>Bytes sent to clients.</summary>

@@ -96,10 +96,8 @@ internal sealed class ScriptedLinks
     {
         Sending?.Invoke(message);
         var frame = message.Forgery?.Received() ?? message.Frame;
-        var head = new byte[envelope.MaxHeadSize];
-        var length = envelope.WriteHead(head, frame.Manifest, frame.Size);
         var bytes = new ArrayBufferWriter<byte>();
-        new Outgoing(head.AsSpan(0, length), frame.Bytes.Span, AkkaFrameWriter.TailOf(frame.Manifest)).WriteTo(bytes);
+        new Outgoing(envelope.Message(frame.Manifest, frame.Bytes.Span)).WriteTo(bytes);
         stream.Send(bytes.WrittenSpan.ToArray());
     }
 

@@ -61,7 +61,7 @@ public sealed class SlowHolderTests
         var (alpha, first) = (await world.StartAsync("alpha"), await world.StartAsync("beta@1", network));
         var second = await world.StartAsync("beta");
         await world.SettleAsync();
-        var value = await alpha.StoreAsync("bill", "beta");
+        var value = await alpha.StoreAsync("passport", "beta");
         var holding = await first.Holder.HoldingOfAsync(alpha.Id, CancellationToken.None);
         var fetch = holding.FetchAsync([value.Id], isDamaged: false, CancellationToken.None);
         await network.Asked.Task.Soon();
@@ -71,7 +71,7 @@ public sealed class SlowHolderTests
 
         Assert.False(holding.Claims.Has(value.Id));
         Assert.Empty((await fetch.Soon()).Downloaded);
-        Assert.Equal(["alpha"], world.PlacesOf("bill"));
+        Assert.Equal(["alpha"], world.PlacesOf("passport"));
     }
 
     /// <summary>Stands for a holder that sends just enough to meet each deadline.</summary>

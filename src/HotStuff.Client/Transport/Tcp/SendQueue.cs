@@ -39,7 +39,8 @@ internal class SendQueue(int maxBytes, int pieceBytes)
     private long _queuedBytes;
     private long _takenBytes;
     private bool _isBusy;
-    private bool _isCompleted;
+    private bool _isWoken;
+    private volatile bool _isCompleted;
 
     /// <summary>Whether an empty queue accepts a frame above the limit.</summary>
     public bool AcceptsOneOversized { get; init; }
@@ -112,9 +113,7 @@ internal class SendQueue(int maxBytes, int pieceBytes)
             await _ended.Task;
     }
 
-    /// <summary>
-    /// Called when the queue is empty, so that a subclass can send frames that it deferred. Runs under <see cref="Gate"/>.
-    /// </summary>
+    /// <summary>Lets a subclass send deferred frames when the queue is empty. Runs on one thread at a time, outside the lock.</summary>
     protected virtual void Refill()
     {
     }
@@ -124,6 +123,7 @@ internal class SendQueue(int maxBytes, int pieceBytes)
     {
         lock (Gate)
         {
+            _isWoken = _isBusy;
             if (_isBusy || _write is null)
                 return;
             _isBusy = true;
@@ -163,15 +163,20 @@ internal class SendQueue(int maxBytes, int pieceBytes)
 
     private ArraySegment<byte> TakePiece()
     {
-        lock (Gate)
+        while (true)
         {
             if (QueuedBytes == 0 && !_isCompleted)
                 Refill();
-            var piece = _waiting.Take();
-            _isBusy = piece.Count > 0;
-            if (!_isBusy && _isCompleted)
-                _ended.TrySetResult();
-            return piece;
+            lock (Gate)
+            {
+                var piece = _waiting.Take();
+                if (Interlocked.Exchange(ref _isWoken, false) && piece.Count == 0)
+                    continue;
+                _isBusy = piece.Count > 0;
+                if (!_isBusy && _isCompleted)
+                    _ended.TrySetResult();
+                return piece;
+            }
         }
     }
 

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Collections.Frozen;
 using System.Text;
 using Akka.Actor;
 using Google.Protobuf;
@@ -8,10 +7,7 @@ using static Google.Protobuf.WireFormat;
 
 namespace HotStuff.Network;
 
-/// <summary>
-/// Encodes the frames that <see cref="AkkaFrame"/> parses: control frames, and the head and tail around a message to the actor at
-/// <paramref name="path"/>.
-/// </summary>
+/// <summary>Encodes the frames that <see cref="AkkaFrame"/> parses. Messages are for the actor at <paramref name="path"/>.</summary>
 internal sealed class AkkaFrameWriter(string path)
 {
     public static readonly ByteString Heartbeat = ByteString.CopyFrom(Bytes(2, Number(1, AkkaFrame.CommandHeartbeat)));
@@ -19,12 +15,9 @@ internal sealed class AkkaFrameWriter(string path)
     // Akka.Remote's marker for unsequenced messages.
     private static readonly byte[] NoSequence = Fixed64(5, -1);
 
-    private static readonly FrozenDictionary<string, byte[]> Tails =
-        Manifests.WithAnnounced.ToFrozenDictionary(manifest => manifest, Tail, StringComparer.Ordinal);
+    private static readonly byte[] Serializer = Number(2, WireSerializer.WireIdentifier);
 
     private readonly byte[] _recipient = Bytes(1, Text(1, path));
-
-    public int MaxHeadSize => _recipient.Length + (4 * (1 + Varint.MaxSize));
 
     /// <summary>Encodes a handshake. The origin has no "akka." prefix; the uid identifies this run.</summary>
     public static ByteString Associate(Address origin, int uid)
@@ -35,32 +28,25 @@ internal sealed class AkkaFrameWriter(string path)
         return ByteString.CopyFrom(Bytes(2, [.. Number(1, AkkaFrame.CommandAssociate), .. Bytes(2, handshake)]));
     }
 
-    public static ReadOnlySpan<byte> TailOf(string manifest) => Tails[manifest];
-
-    /// <summary>Writes the head for a message of <paramref name="size"/> bytes; returns the head's length.</summary>
-    public int WriteHead(Span<byte> destination, string manifest, int size) => WriteHead(destination, size, Tails[manifest]);
-
-    /// <summary>Encodes a whole frame, with any manifest.</summary>
+    /// <summary>Encodes a message with one allocation. The manifest must be ASCII.</summary>
     public ByteString Message(string manifest, ReadOnlySpan<byte> payload)
     {
-        Span<byte> head = stackalloc byte[MaxHeadSize];
-        var tail = Tail(manifest);
-        return UnsafeByteOperations.UnsafeWrap((byte[])[.. head[..WriteHead(head, payload.Length, tail)], .. payload, .. tail]);
+        var message = SizeOf(payload.Length) + Serializer.Length + SizeOf(manifest.Length);
+        var envelope = _recipient.Length + SizeOf(message) + NoSequence.Length;
+        var frame = GC.AllocateUninitializedArray<byte>(SizeOf(SizeOf(envelope)));
+        var at = Write(frame, WriteTag(frame, WriteTag(frame, 0, 1, SizeOf(envelope)), 2, envelope), _recipient);
+        at = Write(frame, WriteTag(frame, WriteTag(frame, at, 2, message), 1, payload.Length), payload);
+        at = WriteTag(frame, Write(frame, at, Serializer), 3, manifest.Length);
+        Write(frame, at + Encoding.ASCII.GetBytes(manifest, frame.AsSpan(at)), NoSequence);
+        return UnsafeByteOperations.UnsafeWrap(frame);
     }
 
-    private static byte[] Tail(string manifest) => [.. Number(2, WireSerializer.WireIdentifier), .. Text(3, manifest), .. NoSequence];
+    private static int SizeOf(int content) => 1 + Varint.SizeOf(content) + content;
 
-    private int WriteHead(Span<byte> destination, int size, byte[] tail)
+    private static int Write(Span<byte> destination, int position, ReadOnlySpan<byte> bytes)
     {
-        var message = 1 + Varint.SizeOf(size) + size + tail.Length - NoSequence.Length;
-        var envelope = _recipient.Length + 1 + Varint.SizeOf(message) + message + NoSequence.Length;
-        var container = 1 + Varint.SizeOf(envelope) + envelope;
-
-        var position = WriteTag(destination, 0, 1, container);
-        position = WriteTag(destination, position, 2, envelope);
-        _recipient.CopyTo(destination[position..]);
-        position = WriteTag(destination, position + _recipient.Length, 2, message);
-        return WriteTag(destination, position, 1, size);
+        bytes.CopyTo(destination[position..]);
+        return position + bytes.Length;
     }
 
     /// <summary>Writes a field's tag, then its length or number; returns the position after them.</summary>

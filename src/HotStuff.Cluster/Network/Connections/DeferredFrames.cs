@@ -44,15 +44,15 @@ internal sealed class DeferredFrames(long maxBytes, TimeProvider time)
         return true;
     }
 
-    /// <summary>Takes up to <paramref name="room"/> bytes of the frame of <see cref="NextSize"/>, or all if it may not be cut.</summary>
-    public Slice Take(int room)
+    /// <summary>Takes the frame of <see cref="NextSize"/> if it fits into <paramref name="room"/>, or else its next fragment.</summary>
+    public (OutboundFrame Frame, Urgency Urgency) Take(int room)
     {
         var (frame, urgency, _) = _current!;
-        var left = frame.Shared.Length - _taken;
-        var slice = new Slice(frame, urgency, _taken, Math.Min(room, left));
-        _bytes[(int)urgency] -= slice.Length;
-        (_current, _taken) = slice.IsLast ? (null, 0) : (_current, _taken + slice.Length);
-        return slice;
+        var part = frame.Shared.AsSpan(_taken, Math.Min(room, frame.Shared.Length - _taken));
+        var (isFirst, isLast) = (_taken == 0, _taken + part.Length == frame.Shared.Length);
+        _bytes[(int)urgency] -= part.Length;
+        (_current, _taken) = isLast ? (null, 0) : (_current, _taken + part.Length);
+        return (isFirst && isLast ? frame : Fragments.Of(frame, part, isFirst, isLast), urgency);
     }
 
     /// <summary>These frames together with those that the connection itself has buffered since a timestamp.</summary>
@@ -77,22 +77,6 @@ internal sealed class DeferredFrames(long maxBytes, TimeProvider time)
         }
 
         return null;
-    }
-
-    /// <summary>A whole frame or a fragment. Its message consists of prefix, body and suffix.</summary>
-    internal readonly record struct Slice(OutboundFrame Frame, Urgency Urgency, int Offset, int Length)
-    {
-        public bool IsWhole => Length == Frame.Shared.Length;
-
-        public bool IsLast => Offset + Length == Frame.Shared.Length;
-
-        public string Manifest => IsWhole ? Frame.Manifest : Manifests.Fragment;
-
-        public byte[] Prefix => IsWhole ? [] : Fragments.PrefixOf(Frame.Manifest, isFirst: Offset == 0, IsLast);
-
-        public ReadOnlySpan<byte> Body => Frame.Shared.AsSpan(Offset, Length);
-
-        public byte[] Suffix => IsLast ? Frame.Suffix : [];
     }
 
     private sealed record Waiting(OutboundFrame Frame, Urgency Urgency, long QueuedAt);

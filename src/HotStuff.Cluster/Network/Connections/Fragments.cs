@@ -15,8 +15,11 @@ internal sealed class Fragments
 
     private ArrayBufferWriter<byte>? _message;
 
-    public static byte[] PrefixOf(string manifest, bool isFirst, bool isLast) =>
-        [(byte)((isFirst ? First : 0) | (isLast ? Last : 0)), (byte)manifest[0], (byte)manifest[1]];
+    public static OutboundFrame Of(OutboundFrame whole, ReadOnlySpan<byte> part, bool isFirst, bool isLast)
+    {
+        var flags = (byte)((isFirst ? First : 0) | (isLast ? Last : 0));
+        return new(Manifests.Fragment, [flags, (byte)whole.Manifest[0], (byte)whole.Manifest[1], .. part, .. isLast ? whole.Suffix : []]);
+    }
 
     public static ReadOnlySpan<byte> ManifestOf(ReadOnlySpan<byte> fragment) =>
         fragment.Length > PrefixBytes ? fragment[1..PrefixBytes] : [];
@@ -29,7 +32,6 @@ internal sealed class Fragments
         message = message?.WrittenCount + bytes <= maxBytes ? message : null;
         message?.Write(fragment[PrefixBytes..]);
         _message = isLast ? null : message;
-        // Copy to the exact size: lanes and the mempool count only the message's bytes, so it must not keep a larger buffer alive.
-        return isLast && message is not null ? message.WrittenSpan.ToArray() : default(ReadOnlyMemory<byte>?);
+        return isLast ? message?.WrittenMemory : null;
     }
 }

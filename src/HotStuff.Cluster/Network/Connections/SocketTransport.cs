@@ -8,10 +8,7 @@ using HotStuff.Transport;
 
 namespace HotStuff.Cluster;
 
-/// <summary>
-/// Socket transport for <c>akka.remote.enabled-transports</c>, wire-compatible with DotNetty. It avoids DotNetty's threads and queues, and
-/// bounds each peer's send buffer.
-/// </summary>
+/// <summary>Akka.Remote's transport on TCP. Unlike the built-in one, it has TLS with the replicas' keys, and bounded buffers.</summary>
 #pragma warning disable CA1001 // The cancellation source holds nothing to free; Shutdown frees the rest.
 internal sealed class SocketTransport : Akka.Remote.Transport.Transport
 #pragma warning restore CA1001

@@ -27,9 +27,7 @@ internal sealed class IdleLink(SimulatedStream stream)
     public void Send(ReplicaAddress to, OutboundFrame frame)
     {
         var envelope = new AkkaFrameWriter($"{PeerGate.PathOf(AkkaAddressOf(to))}/user/{PeerGateSetup.EntryActor}");
-        var head = new byte[envelope.MaxHeadSize];
-        var length = envelope.WriteHead(head, frame.Manifest, frame.Bytes.Length);
-        Write([.. head.AsSpan(0, length), .. frame.Bytes, .. AkkaFrameWriter.TailOf(frame.Manifest)]);
+        Write(envelope.Message(frame.Manifest, frame.Bytes).Span);
     }
 
     private static Address AkkaAddressOf(ReplicaAddress address) => new("tcp", "hotstuff", address.Host, address.Ports.Consensus);

@@ -2,46 +2,67 @@ using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using HotStuff.Consensus;
+using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Akka.Remote's endpoints can log each message that they send and receive, which shows the path that it took.</summary>
 public sealed class AkkaEndpointTests : ActorTests
 {
-    [Theory]
-    [InlineData("dotnetty", "dotnetty", 10, 10)]
-    [InlineData("dotnetty", "sockets", 10, 0)]
-    [InlineData("sockets", "dotnetty", 1, 10)]
-    public void With_DotNetty_every_message_passes_the_endpoints_of_Akka_Remote(string from, string to, int sent, int received)
+    private readonly PeerAddress[] _replicas = PeerPorts.Replicas(2);
+    private readonly ConcurrentQueue<string> _lines = new();
+
+    [Fact]
+    public void Every_kind_of_message_passes_the_endpoints_of_Akka_Remote_at_every_priority()
     {
-        var replicas = PeerPorts.Replicas(2);
-        var lines = new ConcurrentQueue<string>();
-        using var sender = Start(from, replicas[0], replicas[1]);
-        using var recipient = Start(to, replicas[1], replicas[0]);
-        sender.EventStream.Subscribe(new LogRecorder(TestActor, lines), typeof(Debug));
-        recipient.EventStream.Subscribe(new LogRecorder(TestActor, lines), typeof(Debug));
-        var peer = ConsensusSystem.Resolve(sender, replicas[1]);
+        using var sender = Start(_replicas[0], _replicas[1]);
+        using var recipient = Start(_replicas[1], _replicas[0]);
+        var peer = ConsensusSystem.Resolve(sender, _replicas[1]);
+        var frames =
+            from manifest in Manifests.WithAnnounced.Except([Manifests.Fragment])
+            from urgency in Enum.GetValues<Urgency>()
+            select new OutboundFrame(manifest, [(byte)urgency]) { Urgency = urgency };
 
-        // The first message opens the connection.
-        for (byte i = 0; i < 10; i++)
-        {
-            peer.Tell(new OutboundFrame(Manifests.Vote, [i]), ActorRefs.NoSender);
-            var frame = ExpectMsg<InboundFrame>();
-            Assert.Equal((Manifests.Vote, i), (frame.Manifest, frame.Bytes.Span[0]));
-        }
-
-        Assert.Equal(sent, lines.Count(line => line.Contains(nameof(OutboundFrame), StringComparison.Ordinal)));
-        Assert.Equal(received, lines.Count(line => line.Contains(nameof(InboundFrame), StringComparison.Ordinal)));
+        Assert.All(frames, frame => Assert.Equal((1, 1), Send(peer, frame)));
     }
 
-    private ActorSystem Start(string transport, PeerAddress self, PeerAddress peer)
+    [Fact]
+    public void Each_fragment_leaves_through_an_endpoint_and_the_whole_message_arrives_through_one()
     {
-        var config = ConfigurationFactory.ParseString($$"""
-            hotstuff { transport = {{transport}}, log-level = debug }
+        using var sender = Start(_replicas[0], _replicas[1]);
+        using var recipient = Start(_replicas[1], _replicas[0]);
+        var peer = ConsensusSystem.Resolve(sender, _replicas[1]);
+        peer.Tell(new OutboundFrame(Manifests.Vote, [0]), ActorRefs.NoSender);
+        ExpectMsg<InboundFrame>().Source!.Prove(new IdentityProof(_replicas[0].Replica, default, Signature.None));
+
+        // The first fragment has 10,800 bytes, and the second at least half as many.
+        Assert.Equal((2, 1), Send(peer, new OutboundFrame(Manifests.BlockResponse, new byte[15_000])));
+    }
+
+    /// <summary>Returns how many messages the endpoints have sent and received for a frame.</summary>
+    private (int Sent, int Received) Send(IActorRef peer, OutboundFrame frame)
+    {
+        _lines.Clear();
+        peer.Tell(frame, ActorRefs.NoSender);
+        var arrived = ExpectMsg<InboundFrame>();
+        Assert.Equal(frame.Manifest, arrived.Manifest);
+        Assert.Equal(frame.Bytes, arrived.Bytes.ToArray());
+        return (Count(nameof(OutboundFrame)), Count(nameof(InboundFrame)));
+
+        int Count(string type) => _lines.Count(line => line.Contains(type, StringComparison.Ordinal));
+    }
+
+    private ActorSystem Start(PeerAddress self, PeerAddress peer)
+    {
+        var config = ConfigurationFactory.ParseString("""
+            hotstuff.log-level = debug
             akka.remote { log-sent-messages = on, log-received-messages = on }
             """);
-        var system = ConsensusSystem.Start(NodeSettings.From(config.WithFallback(NodeConfiguration.Reference)), self, [peer], TestValidators.Limits, []);
+        var settings = NodeSettings.From(config.WithFallback(NodeConfiguration.Reference));
+        var system = ConsensusSystem.Start(settings, self, [peer], ChainOptions.Default.Limits, []);
         system.ActorOf(Props.Create<RecordingActor>((Action<object>)TestActor.Tell), ConsensusSystem.EntryActor);
+        system.EventStream.Subscribe(new LogRecorder(TestActor, _lines), typeof(Debug));
         return system;
     }
 

@@ -8,14 +8,8 @@ using HotStuff.Consensus.Tests;
 
 namespace HotStuff.Cluster.Tests;
 
-/// <summary>Real systems on loopback, with our own transport.</summary>
-public sealed class ConsensusSystemOnSocketsTests() : ConsensusSystemTests("sockets");
-
-/// <summary>Real systems on loopback, with Akka.Remote's transport.</summary>
-public sealed class ConsensusSystemOnDotNettyTests() : ConsensusSystemTests("dotnetty");
-
-/// <summary>Tests that apply to every transport.</summary>
-public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
+/// <summary>Real systems on loopback.</summary>
+public sealed class ConsensusSystemTests : IAsyncLifetime
 {
     private readonly List<ActorSystem> _systems = [];
     private readonly PeerAddress[] _replicas = PeerPorts.Replicas(2);
@@ -28,7 +22,7 @@ public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
     public async Task Frames_arrive_as_they_were_sent()
     {
         var (a, b) = (Start(0), Start(1));
-        // One at a time, because a frame that is written directly may overtake those that Akka.Remote buffered while it connected.
+        // One at a time, because urgent frames overtake others.
         foreach (var frame in Samples.Frames)
         {
             a.Send(b, frame);
@@ -136,7 +130,7 @@ public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
     }
 
     [Fact]
-    public void The_akka_section_may_replace_the_transport_but_not_weaken_its_security()
+    public void The_akka_section_can_neither_replace_the_transport_nor_weaken_its_security()
     {
         var settings = Settings("""
             akka.remote.enabled-transports = ["akka.remote.own"]
@@ -146,10 +140,10 @@ public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
             akka.remote.retry-gate-closed-for = 7 s
             """);
         var config = ConsensusSystem.Config(settings, new PeerAddress(new ReplicaId(0), "example", 5053), Samples.Limits);
-        Assert.Equal(["akka.remote.own"], config.GetStringList("akka.remote.enabled-transports"));
-        Assert.Equal("example", config.GetString("akka.remote.own.hostname"));
-        Assert.Equal(5053, config.GetInt("akka.remote.own.port"));
-        Assert.Equal(WireLimits.MaxFrameBytes(Samples.Limits), config.GetByteSize("akka.remote.own.maximum-frame-size"));
+        Assert.Equal(["akka.remote.sockets"], config.GetStringList("akka.remote.enabled-transports"));
+        Assert.Equal("example", config.GetString("akka.remote.sockets.hostname"));
+        Assert.Equal(5053, config.GetInt("akka.remote.sockets.port"));
+        Assert.Equal(WireLimits.MaxFrameBytes(Samples.Limits), config.GetByteSize("akka.remote.sockets.maximum-frame-size"));
         Assert.True(config.GetBoolean("akka.remote.untrusted-mode"));
         Assert.Contains("RejectSerializer", config.GetString("akka.actor.serializers.json"), StringComparison.Ordinal);
         Assert.Equal(TimeSpan.FromSeconds(7), config.GetTimeSpan("akka.remote.retry-gate-closed-for"));
@@ -157,8 +151,7 @@ public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("remote.enabled-transports = [\"akka.remote.sokets\"]", "akka.remote.enabled-transports is [akka.remote.sokets]; ")]
-    [InlineData("remote.enabled-transports = []", "akka.remote.enabled-transports is []; allowed: a list with akka.remote.sockets, ")]
+    [InlineData("remote.enabled-transports = [\"akka.remote.sokets\"]", "akka.remote.enabled-transports has no effect: ")]
     [InlineData("actor.creation-timeout = lots", "the section akka cannot be used: ")]
     public void A_mistake_in_a_nodes_akka_section_gives_a_one_line_error(string line, string problem)
     {
@@ -228,8 +221,8 @@ public abstract class ConsensusSystemTests(string transport) : IAsyncLifetime
         await leftPool.Task.WaitAsync(TimeSpan.FromSeconds(10));
     }
 
-    private NodeSettings Settings(string akka = "") =>
-        NodeSettings.From(ConfigurationFactory.ParseString($"hotstuff.transport = {transport}\n{akka}").WithFallback(NodeConfiguration.Reference));
+    private static NodeSettings Settings(string akka = "") =>
+        NodeSettings.From(ConfigurationFactory.ParseString(akka).WithFallback(NodeConfiguration.Reference));
 
     private static async Task Exchange(Node a, Node b)
     {

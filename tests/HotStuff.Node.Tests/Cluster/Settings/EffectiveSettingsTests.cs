@@ -7,8 +7,6 @@ namespace HotStuff.Cluster.Tests;
 /// <summary>A setting takes effect, or the node does not start.</summary>
 public sealed class EffectiveSettingsTests : IAsyncLifetime
 {
-    private const string DotNetty = "akka.remote.enabled-transports = [akka.remote.dot-netty.tcp]";
-
     private readonly TestNodes _chain = new(1);
     private readonly ConcurrentQueue<(LogLevel Level, string Text)> _log = new();
 
@@ -60,15 +58,6 @@ public sealed class EffectiveSettingsTests : IAsyncLifetime
 
     [Fact]
     [Trait("Run", "long")]
-    public async Task A_node_warns_once_of_a_transport_that_does_not_encrypt()
-    {
-        await RunAsync(DotNetty);
-
-        Assert.StartsWith("hotstuff.tls does not encrypt connections between", Assert.Single(Warnings()), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    [Trait("Run", "long")]
     public async Task The_log_begins_with_the_changed_settings_without_secrets_and_with_the_bound_addresses()
     {
         await RunAsync("""
@@ -92,9 +81,9 @@ public sealed class EffectiveSettingsTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData($"hotstuff.tls = required, {DotNetty}", "hotstuff.tls is 'required', which akka.remote.dot-netty.tcp does not apply")]
-    [InlineData("hotstuff.tls = required, akka.remote.sockets.transport-class = Own", "hotstuff.tls is 'required', which Own does not")]
-    [InlineData("akka.remote.enabled-transports = [akka.remote.sockets, own]", "as its only element")]
+    [InlineData("akka.remote.enabled-transports = [akka.remote.dot-netty.tcp]", "has no effect: a replica needs its own value")]
+    [InlineData("akka.remote.sockets.transport-class = Own", "has no effect: a replica needs its own value")]
+    [InlineData("akka.remote.enabled-transports = [akka.remote.sockets, own]", "has no effect: a replica needs its own value")]
     [InlineData("HOTSTUFF__TLS=required", "has no effect: set hotstuff.tls instead")]
     [InlineData("HOTSTUFF_COMMANDS_TOKEN_FILE=t", "has no effect: set hotstuff.commands.token-file instead")]
     [InlineData("akka.hotstuff.commands.token-file = t", "has no effect: set hotstuff.commands.token-file instead")]

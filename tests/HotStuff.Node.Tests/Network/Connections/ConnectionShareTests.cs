@@ -7,8 +7,30 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Network.Tests;
 
-public sealed class ConnectionShareOnSocketsTests() : ConnectionShareTests("sockets")
+/// <summary>The limits of the consensus port. In these tests, the statement of a proof is the name of its key.</summary>
+public sealed class ConnectionShareTests : IAsyncLifetime
 {
+    private const int MaxConnections = 16;
+
+    private readonly Channel<InboundFrame> _received = Channel.CreateUnbounded<InboundFrame>();
+    private readonly List<RawPeer> _peers = [];
+    private readonly List<ActorSystem> _systems = [];
+    private volatile string? _retired;
+
+    private PeerAddress[] Nodes { get; } = PeerPorts.Replicas(11);
+
+    public Task InitializeAsync()
+    {
+        Start(Nodes[0]);
+        return Task.CompletedTask;
+    }
+
+    public Task DisposeAsync()
+    {
+        _peers.ForEach(peer => peer.Dispose());
+        return Task.WhenAll(_systems.Select(system => system.Terminate()));
+    }
+
     [Fact]
     public async Task A_long_frame_before_the_handshake_is_skipped_without_buffering()
     {
@@ -23,33 +45,6 @@ public sealed class ConnectionShareOnSocketsTests() : ConnectionShareTests("sock
     [Fact]
     public void A_flood_from_one_host_evicts_only_its_own_connections() =>
         Assert.Equal("b1", Eviction.OldestOfBusiestHost(["a1", "b1", "c1", "b2"], connection => connection[..1]));
-}
-
-public sealed class ConnectionShareOnDotNettyTests() : ConnectionShareTests("dotnetty");
-
-/// <summary>The limits of the consensus port. In these tests, the statement of a proof is the name of its key.</summary>
-public abstract class ConnectionShareTests(string transport) : IAsyncLifetime
-{
-    private const int MaxConnections = 16;
-
-    private readonly Channel<InboundFrame> _received = Channel.CreateUnbounded<InboundFrame>();
-    private readonly List<RawPeer> _peers = [];
-    private readonly List<ActorSystem> _systems = [];
-    private volatile string? _retired;
-
-    private protected PeerAddress[] Nodes { get; } = PeerPorts.Replicas(11);
-
-    public Task InitializeAsync()
-    {
-        Start(Nodes[0]);
-        return Task.CompletedTask;
-    }
-
-    public Task DisposeAsync()
-    {
-        _peers.ForEach(peer => peer.Dispose());
-        return Task.WhenAll(_systems.Select(system => system.Terminate()));
-    }
 
     [Fact]
     public async Task A_validator_keeps_only_its_newest_connections_and_locks_nobody_out()
@@ -125,14 +120,14 @@ public abstract class ConnectionShareTests(string transport) : IAsyncLifetime
         await SendAsync(staying);
     }
 
-    private protected async Task<RawPeer> ConnectAsync()
+    private async Task<RawPeer> ConnectAsync()
     {
         _peers.Add(await RawPeer.ConnectAsync(Nodes[0]));
         return _peers[^1];
     }
 
     /// <summary>Fails unless a message still arrives over the connection.</summary>
-    private protected async Task<IFrameSource> SendAsync(RawPeer peer)
+    private async Task<IFrameSource> SendAsync(RawPeer peer)
     {
         await peer.SendAsync(AkkaBytes.Message(Nodes[0]));
         return (await _received.Reader.ReadAsync().Soon()).Source!;
@@ -153,7 +148,7 @@ public abstract class ConnectionShareTests(string transport) : IAsyncLifetime
     private void Start(PeerAddress self)
     {
         var config = ConfigurationFactory.ParseString($$"""
-            hotstuff { transport = {{transport}}, log-level = off, consensus.max-connections = {{MaxConnections}} }
+            hotstuff { log-level = off, consensus.max-connections = {{MaxConnections}} }
             akka.remote.transport-failure-detector.heartbeat-interval = 100 ms
             """);
         var system = ConsensusSystem.Start(

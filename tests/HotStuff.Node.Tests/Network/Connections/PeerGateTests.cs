@@ -7,14 +7,8 @@ using HotStuff.Cluster;
 
 namespace HotStuff.Network.Tests;
 
-/// <summary>With our own transport below.</summary>
-public sealed class PeerGateOnSocketsTests() : PeerGateTests("sockets");
-
-/// <summary>With Akka.Remote's transport below.</summary>
-public sealed class PeerGateOnDotNettyTests() : PeerGateTests("dotnetty");
-
 /// <summary>A system on loopback, its one peer, and attackers with raw sockets.</summary>
-public abstract class PeerGateTests(string transport) : IAsyncLifetime
+public sealed class PeerGateTests : IAsyncLifetime
 {
     private readonly PeerAddress[] _replicas = PeerPorts.Replicas(3);
     private readonly Channel<InboundFrame> _received = Channel.CreateUnbounded<InboundFrame>();
@@ -421,7 +415,7 @@ public abstract class PeerGateTests(string transport) : IAsyncLifetime
 
     private ActorSystem Start(PeerAddress self, ChannelWriter<InboundFrame> received, string akka = "")
     {
-        var config = ConfigurationFactory.ParseString($"hotstuff {{ transport = {transport}, log-level = off }}\n{akka}");
+        var config = ConfigurationFactory.ParseString($"hotstuff.log-level = off\n{akka}");
         var settings = NodeSettings.From(config.WithFallback(NodeConfiguration.Reference));
         var system = ConsensusSystem.Start(settings, self, [_replicas[1], _replicas[2]], Samples.Limits, []);
         _systems.Add(system);

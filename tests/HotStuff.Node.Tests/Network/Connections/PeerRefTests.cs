@@ -1,7 +1,5 @@
 using System.Text;
 using Akka.Actor;
-using Akka.Remote.Transport;
-using Google.Protobuf;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 
@@ -64,17 +62,6 @@ public sealed class PeerRefTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
-    public void With_a_connection_of_another_transport_all_frames_are_told_to_Akka_Remote()
-    {
-        var connection = new RecordingConnection();
-        OutboundConnections.Of(Sys).Add(_peer.Path.Address, new OutboundConnection(connection, gate: null!, _peer.Path.Address));
-        for (var i = 0; i < 100; i++)
-            Tell(1_000);
-        Assert.Equal(100, Received());
-        Assert.Empty(connection.Written);
-    }
-
-    [Fact]
     public void An_envelope_of_any_kind_and_length_reads_back()
     {
         var envelope = new AkkaFrameWriter(_peer.Path.ToSerializationFormat());
@@ -97,34 +84,10 @@ public sealed class PeerRefTests : Akka.TestKit.Xunit2.TestKit
     {
         var to = new PeerAddress(new ReplicaId(1), "127.0.0.1", 5054);
         var envelope = new AkkaFrameWriter($"akka.tcp://{ConsensusSystem.Name}@127.0.0.1:5054/user/replica");
-        var head = new byte[envelope.MaxHeadSize];
-        byte[] payload = [1, 2, 3];
-        var size = envelope.WriteHead(head, Manifests.Vote, payload.Length);
-        Assert.Equal(AkkaBytes.Message(to), (byte[])[.. head.AsSpan(0, size), .. payload, .. AkkaFrameWriter.TailOf(Manifests.Vote)]);
+        Assert.Equal(AkkaBytes.Message(to), envelope.Message(Manifests.Vote, [1, 2, 3]).ToByteArray());
     }
 
     private void Tell(int size) => _peer.Tell(new OutboundFrame(Manifests.Vote, new byte[size]), ActorRefs.NoSender);
 
     private int Received() => ReceiveWhile<OutboundFrame>(TimeSpan.FromSeconds(3), TimeSpan.Zero, frame => (OutboundFrame)frame).Count;
-
-    private sealed class RecordingConnection() : AssociationHandle(Address.AllSystems, Address.AllSystems)
-    {
-        public List<ByteString> Written { get; } = [];
-
-        public override bool Write(ByteString payload)
-        {
-            Written.Add(payload);
-            return true;
-        }
-
-#pragma warning disable CS0672 // Akka's obsolete marker is meant to make callers give a reason, and does not concern implementations.
-        public override void Disassociate()
-#pragma warning restore CS0672
-        {
-        }
-
-        public override bool Equals(object? obj) => ReferenceEquals(this, obj);
-
-        public override int GetHashCode() => 0;
-    }
 }

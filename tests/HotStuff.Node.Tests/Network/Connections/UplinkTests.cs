@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text;
+using Akka.Actor;
 using HotStuff.Cluster;
 using HotStuff.Consensus;
 
@@ -26,8 +27,8 @@ public sealed class UplinkTests : IDisposable
     public void Connections_share_the_bandwidth_and_bytes_arrive_after_their_delay()
     {
         using var far = new MemoryStream();
-        Connect(_arrived).SendLater(Envelope, Frame(Megabyte), Urgency.Lane);
-        Connect(far, delayMs: 200).SendLater(Envelope, Frame(Megabyte), Urgency.Lane);
+        Connect(_arrived).SendLater(Frame(Megabyte), Urgency.Lane);
+        Connect(far, delayMs: 200).SendLater(Frame(Megabyte), Urgency.Lane);
 
         Run(199);
         Assert.Equal(0, far.Length);
@@ -39,12 +40,11 @@ public sealed class UplinkTests : IDisposable
     [Fact]
     public void A_vote_overtakes_a_megabyte_that_has_begun_to_leave_and_the_megabyte_arrives_whole()
     {
-        var (queue, large) = (Connect(_arrived), new OutboundFrame(Manifests.Spread, Frame(Megabyte).Bytes) { Suffix = [1, 2, 3] });
-        queue.SendLater(Envelope, large, Urgency.Lane);
+        var (peer, large) = (Connect(_arrived), new OutboundFrame(Manifests.Spread, Frame(Megabyte).Bytes) { Suffix = [1, 2, 3] });
+        peer.SendLater(large, Urgency.Lane);
         Run(100);
 
-        Span<byte> head = stackalloc byte[Envelope.MaxHeadSize];
-        queue.TrySend(new Outgoing(head[..Envelope.WriteHead(head, Manifests.Vote, 1)], [7], AkkaFrameWriter.TailOf(Manifests.Vote)));
+        peer.Tell(new OutboundFrame(Manifests.Vote, [7]), ActorRefs.NoSender);
         Run(25);
         Assert.Equal([7], Assert.Single(Messages()));
 
@@ -53,11 +53,62 @@ public sealed class UplinkTests : IDisposable
     }
 
     [Fact]
+    public void An_endpoint_that_another_thread_runs_gets_no_second_fragment_before_it_has_written_the_first()
+    {
+        var peer = Connect(_arrived);
+        peer.Held = [];
+        for (var i = 0; i < 5; i++)
+        {
+            peer.SendLater(Frame(100_000), Urgency.Lane);
+            peer.Write(new OutboundFrame(Manifests.Vote, [7]));
+            Run(10);
+        }
+
+        var fragment = Assert.Single(peer.Held);
+        peer.Held = null;
+        peer.Write(fragment);
+        Run(600);
+        Assert.Equal(5, Messages().Count(message => message.Length == 100_000));
+    }
+
+    [Fact]
+    public void A_frame_that_the_endpoint_has_dropped_holds_up_the_others_only_until_a_heartbeat()
+    {
+        var peer = Connect(_arrived);
+        peer.Held = [];
+        peer.SendLater(Frame(1_000), Urgency.Lane);
+        peer.Held = null;
+        peer.SendLater(Frame(2_000), Urgency.Lane);
+
+        Run(2_000);
+        peer.Write(new OutboundFrame(Manifests.Vote, [7]));
+        Run(20);
+
+        Assert.Equal([1, 2_000], Messages().Select(message => message.Length));
+    }
+
+    [Fact]
+    public void The_endpoint_runs_outside_the_lock_of_the_connection_because_it_also_writes_to_others()
+    {
+        var (peer, isFree) = (Connect(_arrived), false);
+        peer.Meanwhile = () =>
+        {
+            var other = new Thread(() => _ = peer.Queue.Backlog);
+            other.Start();
+            isFree = other.Join(TimeSpan.FromSeconds(10));
+        };
+
+        peer.SendLater(Frame(1_000), Urgency.Lane);
+
+        Assert.True(isFree);
+    }
+
+    [Fact]
     public void Blocks_for_a_peer_that_is_behind_go_before_waiting_batches()
     {
-        var queue = Connect(_arrived);
+        var peer = Connect(_arrived);
         foreach (var (size, urgency) in new[] { (50_001, Urgency.Lane), (50_002, Urgency.Lane), (50_003, Urgency.CatchUp) })
-            queue.SendLater(Envelope, Frame(size), urgency);
+            peer.SendLater(Frame(size), urgency);
         Run(200);
 
         Assert.Equal([50_001, 50_003, 50_002], Messages().Select(message => message.Length));
@@ -67,8 +118,8 @@ public sealed class UplinkTests : IDisposable
     public void A_peer_that_is_behind_gets_more_of_a_full_link_and_the_others_get_all_of_it_afterwards()
     {
         using var other = new MemoryStream();
-        Connect(other).SendLater(Envelope, Frame(2 * Megabyte), Urgency.Lane);
-        Connect(_arrived).SendLater(Envelope, Frame(Megabyte), Urgency.CatchUp);
+        Connect(other).SendLater(Frame(2 * Megabyte), Urgency.Lane);
+        Connect(_arrived).SendLater(Frame(Megabyte), Urgency.CatchUp);
 
         Run(1_000);
         Assert.InRange(other.Length, 150_000, 330_000);
@@ -84,9 +135,9 @@ public sealed class UplinkTests : IDisposable
     public void Observers_that_catch_up_take_no_more_of_a_full_link_than_one_validator(int count)
     {
         var observers = new ObserverNodes([], count);
-        Connect(_arrived).SendLater(Envelope, Frame(2 * Megabyte), Urgency.Lane);
+        Connect(_arrived).SendLater(Frame(2 * Megabyte), Urgency.Lane);
         for (var i = 0; i < count; i++)
-            Connect(Stream.Null).SendLater(Envelope, Frame(2 * Megabyte), Urgency.CatchUp, observers);
+            Connect(Stream.Null).SendLater(Frame(2 * Megabyte), Urgency.CatchUp, observers);
 
         Run(2_000);
 
@@ -96,9 +147,9 @@ public sealed class UplinkTests : IDisposable
     [Fact]
     public void Observers_divide_the_queue_size_of_one_peer()
     {
-        var queue = Connect(_arrived);
+        var peer = Connect(_arrived);
         for (var i = 0; i < 10; i++)
-            queue.SendLater(Envelope, Frame(Megabyte / 5), Urgency.Lane, new ObserverNodes([], 4));
+            peer.SendLater(Frame(Megabyte / 5), Urgency.Lane, new ObserverNodes([], 4));
 
         Assert.Equal(8, _counters.Unsent);
     }
@@ -119,13 +170,13 @@ public sealed class UplinkTests : IDisposable
     [Fact]
     public void A_frame_that_became_obsolete_while_it_waited_is_dropped_and_frees_its_capacity()
     {
-        var (queue, isObsolete) = (Connect(_arrived), false);
-        queue.SendLater(Envelope, Frame(50_001), Urgency.Lane);
-        queue.SendLater(Envelope, new(Manifests.Spread, new byte[1_900_000]) { IsObsolete = () => isObsolete }, Urgency.Lane);
+        var (peer, isObsolete) = (Connect(_arrived), false);
+        peer.SendLater(Frame(50_001), Urgency.Lane);
+        peer.SendLater(new(Manifests.Spread, new byte[1_900_000]) { IsObsolete = () => isObsolete }, Urgency.Lane);
         isObsolete = true;
         Run(100);
         foreach (var size in new[] { 100_002, 100_003 })
-            queue.SendLater(Envelope, Frame(size), Urgency.Lane);
+            peer.SendLater(Frame(size), Urgency.Lane);
         Run(300);
 
         Assert.Equal([50_001, 100_002, 100_003], Messages().Select(message => message.Length));
@@ -134,23 +185,23 @@ public sealed class UplinkTests : IDisposable
     [Fact]
     public void Batches_wait_while_the_kernel_holds_more_than_a_fragment_and_count_as_backlog()
     {
-        var queue = Connect(_arrived);
-        queue.UnsentInKernel = () => 60_000;
-        queue.SendLater(Envelope, Frame(50_000), Urgency.Lane);
+        var peer = Connect(_arrived);
+        peer.Queue.UnsentInKernel = () => 60_000;
+        peer.SendLater(Frame(50_000), Urgency.Lane);
         Run(100);
-        Assert.Equal(new SendBacklog(50_000, TimeSpan.FromMilliseconds(100), HasUrgent: false), queue.Backlog);
+        Assert.Equal(new SendBacklog(50_000, TimeSpan.FromMilliseconds(100), HasUrgent: false), peer.Queue.Backlog);
 
-        queue.UnsentInKernel = () => 0;
+        peer.Queue.UnsentInKernel = () => 0;
         Run(100);
-        Assert.Equal((default, 50_000), (queue.Backlog, Assert.Single(Messages()).Length));
+        Assert.Equal((default, 50_000), (peer.Queue.Backlog, Assert.Single(Messages()).Length));
     }
 
     [Fact]
     public void The_queue_for_a_slow_link_is_bounded_and_dropped_frames_are_counted()
     {
-        var queue = Connect(_arrived);
+        var peer = Connect(_arrived);
         for (var i = 0; i < 5; i++)
-            queue.SendLater(Envelope, Frame(Megabyte), Urgency.Lane);
+            peer.SendLater(Frame(Megabyte), Urgency.Lane);
         Run(6_000);
 
         Assert.Equal((2, 3), (Messages().Count, _counters.Unsent));
@@ -170,14 +221,14 @@ public sealed class UplinkTests : IDisposable
     private static OutboundFrame Frame(int size) =>
         new(Manifests.BlockResponse, [.. Enumerable.Range(0, size).Select(i => (byte)(i % 251))]);
 
-    private PeerSendQueue Connect(Stream below, int delayMs = 0)
+    private Endpoint Connect(Stream below, int delayMs = 0)
     {
         // Without the test's synchronization context, the queue continues inline in each step of the uplink, as it does on the uplink's
         // thread.
         SynchronizationContext.SetSynchronizationContext(null);
         var queue = new PeerSendQueue(2 * Megabyte, Megabyte, _counters, _catchUp, _time);
         _ = queue.RunAsync(_uplink.Connect(below, TimeSpan.FromMilliseconds(delayMs)), CancellationToken.None);
-        return queue;
+        return new Endpoint(queue);
     }
 
     private void Run(int milliseconds)
@@ -206,5 +257,33 @@ public sealed class UplinkTests : IDisposable
             ? fragments.Add(frame.Payload.Span, int.MaxValue)
             : frame.Payload);
         return [.. messages.OfType<ReadOnlyMemory<byte>>().Select(message => message.ToArray())];
+    }
+
+    /// <summary>Stands in for Akka.Remote.</summary>
+    private sealed class Endpoint(PeerSendQueue queue) : MinimalActorRef
+    {
+        public PeerSendQueue Queue => queue;
+
+        /// <summary>Collects the frames instead of writing them.</summary>
+        public List<OutboundFrame>? Held { get; set; }
+
+        public Action? Meanwhile { get; set; }
+
+        public override ActorPath Path { get; } = new RootActorPath(Address.AllSystems);
+
+        public override IActorRefProvider Provider => throw new NotSupportedException();
+
+        public void SendLater(OutboundFrame frame, Urgency urgency, ObserverNodes? among = null) => queue.SendLater(this, frame, urgency, among);
+
+        public void Write(OutboundFrame frame) => queue.TrySend(new Outgoing(Envelope.Message(frame.Manifest, frame.Bytes)));
+
+        protected override void TellInternal(object message, IActorRef sender)
+        {
+            Meanwhile?.Invoke();
+            if (Held is null)
+                Write((OutboundFrame)message);
+            else
+                Held.Add((OutboundFrame)message);
+        }
     }
 }

@@ -14,10 +14,8 @@ public sealed class AddressTests : IAsyncLifetime, IDisposable
 
     public void Dispose() => _directory.Dispose();
 
-    [PlatformTheory(Needs.IPv6)]
-    [InlineData("sockets")]
-    [InlineData("dotnetty")]
-    public async Task A_cluster_on_IPv6_commits_and_its_operators_see_all_members(string transport)
+    [PlatformFact(Needs.IPv6)]
+    public async Task A_cluster_on_IPv6_commits_and_its_operators_see_all_members()
     {
         var basePort = FreePorts.BasePort();
         var keygen = await Tool.RunAsync(
@@ -25,7 +23,7 @@ public sealed class AddressTests : IAsyncLifetime, IDisposable
         keygen.Succeeded();
         await File.WriteAllTextAsync(
             _directory.File("node.conf"),
-            $"hotstuff {{ durability = memory, transport = {transport}, http.host = \"::1\", commands.host = \"[::1]\" }}");
+            "hotstuff { durability = memory, http.host = \"::1\", commands.host = \"[::1]\" }");
 
         var started = (await RunAsync("up")).Succeeded();
 
