@@ -17,7 +17,7 @@ NODE_SEEDS=${1:-1000} dotnet test -c Release tests/HotStuff.Node.Tests --filter 
 
 # Generated code, and what the simulator replaces: sockets, TLS, RocksDB and settings.
 left_out='/obj/|/Settings/|/Disk/Rocks|/Disk/Tombstone|/ManagementCluster/'
-left_out+='|SocketTransport|SocketConnection|ReadingThreads|SlowUplink|ReplicaSecurity|ClientTls|NodeEnvironment|WarmUp|RehearsalPlan'
+left_out+='|SocketTransport|SocketConnection|ReadingThreads|SlowUplink|ReplicaSecurity|ClientTls|NodeEnvironment|RehearsalPlan'
 
 find "$results" -name coverage.info -exec cat {} + | tee "${LCOV_FILE:-/dev/null}" | awk -F '[:,]' -v left_out="$left_out" '
   $1 == "SF" { file = $2 ~ left_out ? "" : $2; sub(/.*\/src\//, "", file) }

@@ -1,12 +1,10 @@
 using BenchmarkDotNet.Attributes;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
-using HotStuff.Curves;
-using NSec.Cryptography;
 
 namespace HotStuff.Benchmarks;
 
-/// <summary>Ed25519: what a replica does for each vote and each certificate, by tables of the validators' keys, and what libsodium takes for it.</summary>
+/// <summary>Ed25519: what a replica does for each vote and each certificate.</summary>
 [MemoryDiagnoser]
 public class Ed25519Benchmarks
 {
@@ -14,14 +12,8 @@ public class Ed25519Benchmarks
     private readonly Signed _small = new(4);
     private readonly Signed _large = new(32);
 
-    [Benchmark(Baseline = true)]
-    public bool Verify_a_share_with_libsodium() => SignatureAlgorithm.Ed25519.Verify(_small.Key, _small.Statement, _small.Shares[0].Signature.Bytes.Span);
-
     [Benchmark]
     public bool Verify_a_share() => _small.Scheme.VerifyShare(_small.Statement, _small.Shares[0]);
-
-    [Benchmark]
-    public bool Verify_a_share_of_32_in_turn() => _large.Scheme.VerifyShare(_large.Statement, _large.Next());
 
     /// <summary>By what shares are looked up before they are verified.</summary>
     [Benchmark]
@@ -36,16 +28,9 @@ public class Ed25519Benchmarks
     [Benchmark]
     public void Sign_a_share() => _small.Signer.SignShare(_small.Statement);
 
-    /// <summary>The table of a key is made when it is first used.</summary>
-    [Benchmark]
-    public bool Make_the_table_of_a_key_and_verify_a_share() =>
-        new Ed25519Verifier(_small.KeyBytes).Verify(_small.Statement, _small.Shares[0].Signature.Bytes.Span);
-
     /// <summary>A committee, and what all of it have signed.</summary>
     private sealed class Signed
     {
-        private int _next;
-
         public Signed(int replicas)
         {
             var (genesis, keys) = KeyGenerator.Create("benchmark", replicas);
@@ -55,8 +40,6 @@ public class Ed25519Benchmarks
             Shares = [.. keys.Select(key => new SignatureShare(key.Replica, key.CreateSigner().SignShare(Statement)))];
             Scheme = genesis.CreateScheme();
             Certificate = ((CombineResult.Combined)Scheme.Combine(Statement, Shares)).Signature;
-            KeyBytes = Convert.FromHexString(genesis.Validators[0].ShareKey);
-            Key = PublicKey.Import(SignatureAlgorithm.Ed25519, KeyBytes, KeyBlobFormat.RawPublicKey);
         }
 
         public byte[] Statement { get; }
@@ -68,11 +51,5 @@ public class Ed25519Benchmarks
         public IQuorumScheme Scheme { get; }
 
         public Signature Certificate { get; }
-
-        public byte[] KeyBytes { get; }
-
-        public PublicKey Key { get; }
-
-        public SignatureShare Next() => Shares[_next++ % Shares.Length];
     }
 }

@@ -18,7 +18,6 @@ close_books() {
 
   back_up alpha
   succeeds auditor hotstuff inspect "$work/vault/last.backup" --genesis genesis.json --program "$work/opt/$ledger/Settlement" --export state
-  check_verifiers
   verify_receipts
   verify_kept_receipts
   # An archive is about a second behind, and a node completes it when it stops.
@@ -47,13 +46,4 @@ verify_receipts() {
   succeeds auditor hotstuff verify statement.json --genesis first-genesis.json
   says "\"cents\":$first_cents"
   says "of epoch $epoch"
-}
-
-check_verifiers() {
-  local owner loaded
-  for owner in "${members[@]}"; do
-    loaded=libsodium
-    ! grep -q 'by the built-in verifier' "$work/logs/$owner.log" || loaded=builtin
-    [ "$loaded" = "${verifier[$owner]}" ] || fail "$owner has chosen the verifier ${verifier[$owner]}, and runs $loaded"
-  done
 }

@@ -2,7 +2,7 @@
 
 first_user=64000
 hostile=gamma
-declare -A index=() tool=() verifier=()
+declare -A index=() tool=()
 
 # The honest owners of validators, and the owners of running observers. Alpha never leaves.
 members=()
@@ -12,11 +12,6 @@ observers=()
 add_owner() {
   index[$1]=${#index[@]}
   tool[$1]=${tool[alpha]:-released}
-  # Every quorum of the founders needs both verifiers.
-  case $1 in
-    alpha | beta | auditor) verifier[$1]=libsodium ;;
-    *) verifier[$1]=builtin ;;
-  esac
   install -d -m 700 -o "$(user_of "$1")" "$work/$1"
 }
 
@@ -32,7 +27,7 @@ become() {
   export SSL_CERT_FILE=/dev/null SSL_CERT_DIR=$work/$owner/none DOTNET_EnableDiagnostics=0 ATTACK_FILE=$work/attack
   export Logging__Console__FormatterName=simple Logging__Console__FormatterOptions__{SingleLine=true,TimestampFormat='yyyy-MM-dd HH:mm:ss '}
   exec setpriv --reuid "$user" --regid "$user" --clear-groups env "${fake_time[@]}" HOME="$work/$owner" TMPDIR="$work/$owner" \
-    PATH="$work/opt/${tool[$owner]}:$PATH" HOTSTUFF_ED25519_VERIFIER="${verifier[$owner]}" "${@:2}"
+    PATH="$work/opt/${tool[$owner]}:$PATH" "${@:2}"
 }
 
 as() { (become "$@"); }

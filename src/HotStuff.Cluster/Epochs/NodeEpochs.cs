@@ -27,7 +27,7 @@ internal sealed class NodeEpochs
         LatestVersion = latestVersion;
         Keys = new NodeKeys(settings, genesis, signer, known, runtime.Time);
         Addresses = new NodeAddresses(replica => Now.AnnouncingEpochOf(replica), runtime.Time) { Expected = node => Now.Expected(node) };
-        ClientKeys = genesis.Limits.Format.HasSignedCommands ? new ClientKeys() : null;
+        ClientKeys = ClientKeys.Of(genesis.Limits);
         Factory = new EpochFactory(settings, store, known, epoch => Keys.SignerIn(epoch, Now), ClientKeys, latestVersion, runtime, machine);
         var stored = known.Chain.Find(Factory.Stored())
             ?? throw new StoreException(

@@ -14,7 +14,7 @@ internal static class MisplacedKeys
     /// <param name="file">The keys of the file.</param>
     /// <param name="merged">The same with the defaults.</param>
     public static string? Find(Config file, Config merged) => HoconLeaf.In(file)
-        .Where(leaf => HoconLeaf.Find(NodeConfiguration.Reference, leaf.Path) is null)
+        .Where(leaf => HoconLeaf.Find(NodeConfiguration.Accepted, leaf.Path) is null)
         .Select(leaf => Advice(leaf, file, merged) is { } advice ? Line(leaf.Name, advice) : null)
         .FirstOrDefault(line => line is not null);
 

@@ -21,6 +21,12 @@ public static class NodeConfiguration
     /// <summary>Every key that exists, by its full name.</summary>
     public static IReadOnlyList<string> Keys { get; } = [.. KeysOf(Reference)];
 
+    /// <summary>The reference, and the removed keys with empty values. Every source may still set those.</summary>
+    internal static Config Accepted { get; } =
+        IdleSettings.Removed.Aggregate(Reference, (config, removed) => config.WithFallback(Pair(removed.Key, "")));
+
+    private static IReadOnlyList<string> AcceptedKeys { get; } = [.. KeysOf(Accepted)];
+
     /// <summary>Merges all sources.</summary>
     /// <param name="file">The node's file; null for none.</param>
     /// <param name="environment">
@@ -39,13 +45,13 @@ public static class NodeConfiguration
         IReadOnlyDictionary<string, string>? commandLine,
         IReadOnlyDictionary<string, string> defaults)
     {
-        var config = defaults.Aggregate(Reference, (config, pair) => Pair(pair.Key, pair.Value).WithFallback(config));
+        var config = defaults.Aggregate(Accepted, (config, pair) => Pair(pair.Key, pair.Value).WithFallback(config));
         var substituted = new HashSet<string>(StringComparer.Ordinal);
         if (file is not null)
             config = Checked(HoconFile.Read(file, config, name => environment[name] as string, substituted), file, config);
 
         var written = HoconLeaf.In(config, Root).Where(leaf => substituted.Contains(leaf.Name)).ToList();
-        foreach (var (name, key, value) in EnvironmentKeys.In(environment, Keys))
+        foreach (var (name, key, value) in EnvironmentKeys.In(environment, AcceptedKeys))
             config = Set(key, WithoutComment(value, name), name).WithFallback(config);
 
         foreach (var (key, value) in commandLine ?? new Dictionary<string, string>(StringComparer.Ordinal))
@@ -77,7 +83,7 @@ public static class NodeConfiguration
             ? WithoutComment(value, Key)
             : null;
 
-        string? InFile() => file is null ? null : HoconFile.Read(file, Reference, name => environment[name] as string).GetString(Key);
+        string? InFile() => file is null ? null : HoconFile.Read(file, Accepted, name => environment[name] as string).GetString(Key);
     }
 
     /// <summary>The key that an environment variable sets: two underscores are a dot, one is a dash.</summary>
@@ -96,7 +102,7 @@ public static class NodeConfiguration
 
     /// <summary>Finds a key by another spelling, such as <c>ViewTimeout:Base</c>. The prefix <c>hotstuff</c> is optional.</summary>
     internal static string? Find(string spelling) =>
-        EnvironmentKeys.Find(spelling, Keys) ?? EnvironmentKeys.Find($"{Root}.{spelling}", Keys);
+        EnvironmentKeys.Find(spelling, AcceptedKeys) ?? EnvironmentKeys.Find($"{Root}.{spelling}", AcceptedKeys);
 
     internal static SettingsException Unknown(string key, string source) => new($"{source}: there is no key {key}{Suggestion(key)}");
 
@@ -107,7 +113,7 @@ public static class NodeConfiguration
         return reader.ReadToEnd();
     }
 
-    private static Config Set(string key, string value, string source) => Keys.Contains(key, StringComparer.Ordinal)
+    private static Config Set(string key, string value, string source) => AcceptedKeys.Contains(key, StringComparer.Ordinal)
         ? Pair(key, value)
         : throw Unknown(key, source);
 
@@ -133,10 +139,8 @@ public static class NodeConfiguration
         if (config.GetValue(Root) is { } section && !section.IsObject())
             throw new SettingsException($"{file}: {Root} is a value; allowed: a section {Root} {{ }}");
 
-        var known = Keys.ToHashSet(StringComparer.Ordinal);
-        var unknown = KeysOf(config).FirstOrDefault(key => !known.Contains(key));
-        if (unknown is not null)
-            throw new SettingsException($"{file}: there is no key {unknown}{Suggestion(unknown)}");
+        if (KeysOf(config).Except(AcceptedKeys, StringComparer.Ordinal).FirstOrDefault() is { } unknown)
+            throw Unknown(unknown, file);
         var merged = config.WithFallback(defaults);
         return MisplacedKeys.Find(config, merged) is { } misplaced ? throw new SettingsException($"{file}: {misplaced}") : merged;
     }

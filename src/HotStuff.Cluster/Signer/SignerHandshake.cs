@@ -89,7 +89,7 @@ internal static class SignerHandshake
     }
 
     private static bool Verify(string identityKey, ReadOnlySpan<byte> statement, ReadOnlySpan<byte> signature) =>
-        Ed25519PublicKeys.TryRead(identityKey) is { } key && key.Verify(statement, signature);
+        Ed25519PublicKeys.TryRead(identityKey) is { } key && Ed25519Keys.Verify(key, statement, signature);
 
     private sealed class Transcript(string token, byte[] certificate)
     {

@@ -130,9 +130,8 @@ internal sealed class KeygenCommand : HostCommand
             && genesis.Committee.Resilience == Consensus.Resilience.OneThird)
         {
             Console.Out.WriteLine(
-                $"with {replicas} replicas, certificates are costly: keep ed25519 up to about 45 replicas, and consider "
-                + "HOTSTUFF_ED25519_VERIFIER=builtin; above that or on slow links, consider --signatures bls-multi. "
-                + "Both options are this project's own, unaudited code");
+                $"with {replicas} replicas, certificates are costly: keep ed25519 up to about 45 replicas; above that or on slow links, "
+                + "consider --signatures bls-multi, which is this project's own, unaudited code");
         }
 
         return ExitCode.Ok;

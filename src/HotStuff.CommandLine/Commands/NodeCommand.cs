@@ -97,7 +97,7 @@ internal sealed class NodeCommand : HostCommand
         var setup = new ReplicaSetup(settings, files, identity, machine, new SerilogLoggers(), control);
         var starting = HostedReplica.StartAsync(_extension?.Change(setup, arguments, log) ?? setup, stop);
         await ((Task)starting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        // Warm-up makes startup long enough for a signal to arrive during it.
+        // A signal during startup is an ordinary stop.
         if (starting.IsCanceled && stop.IsCancellationRequested)
             return ExitCode.Ok;
         await using var replica = await starting;

@@ -50,12 +50,7 @@ internal sealed partial class MessageVerifier
     }
 
     private MessageVerifier(Genesis genesis, ShareCache shares)
-        : this(
-            genesis.Committee,
-            genesis.CreateScheme(shares),
-            new IdentityKeys(genesis),
-            shares,
-            genesis.Limits.Format.HasSignedCommands ? new ClientKeys() : null)
+        : this(genesis.Committee, genesis.CreateScheme(shares), new IdentityKeys(genesis), shares, ClientKeys.Of(genesis.Limits))
     {
     }
 

@@ -81,39 +81,6 @@ public sealed class ClientCommandTests : IDisposable
         Assert.Equal(Consensus.Refusal.UnsignedCommands, Refusal(unsigned));
     }
 
-    [Fact]
-    public void Keys_with_and_without_a_table_accept_the_same_signatures()
-    {
-        var keys = new ClientKeys();
-        for (var use = 0; use < 40; use++)
-        {
-            byte[] message = [(byte)use];
-            var signature = _client.Sign(message).Bytes.ToArray();
-            Assert.True(keys.Verify(_client.PublicKey.Span, message, signature));
-            signature[use] ^= 1;
-            Assert.False(keys.Verify(_client.PublicKey.Span, message, signature));
-        }
-
-        Assert.False(keys.Verify([], [], []));
-        Assert.False(keys.Verify(new byte[32], new byte[1], new byte[64]));
-    }
-
-    [Fact]
-    public void Sessions_beyond_the_key_cache_still_verify()
-    {
-        var keys = new ClientKeys();
-        for (var round = 0; round < 3; round++)
-        {
-            for (var session = 0; session < 300; session++)
-            {
-                var signer = session % 2 == 0 ? _client : _stranger;
-                var other = Digest.Of([(byte)session, (byte)(session >> 8)]).ToArray();
-                Assert.False(keys.Verify(other, "m"u8, signer.Sign("m"u8).Bytes.Span));
-                Assert.True(keys.Verify(signer.PublicKey.Span, "m"u8, signer.Sign("m"u8).Bytes.Span));
-            }
-        }
-    }
-
     private CommandBatch Give(string command, int first = 1) =>
         CommandBatch.Create(Id, _client, first, new Height(100), [System.Text.Encoding.ASCII.GetBytes(command)]);
 

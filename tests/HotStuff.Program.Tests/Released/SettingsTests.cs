@@ -19,7 +19,8 @@ public sealed class SettingsTests
     }
 
     [Fact]
-    public void Every_released_key_still_exists() => ReleasedList.Holds("settings.txt", NodeConfiguration.Keys);
+    public void Every_released_key_still_exists_or_is_ignored_with_a_warning() =>
+        ReleasedList.Holds("settings.txt", NodeConfiguration.Keys.Concat(IdleSettings.Removed.Select(removed => removed.Key)));
 
     [Fact]
     public void Every_released_setting_value_is_still_accepted() => Assert.All(ReleasedList.Read("setting-values.txt"), line =>

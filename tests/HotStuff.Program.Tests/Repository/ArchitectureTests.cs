@@ -107,7 +107,7 @@ public class ArchitectureTests
     public void A_replica_is_a_client_of_the_others_in_few_places()
     {
         // OwnReplica.cs only throws the exceptions of a client.
-        string[] allowed = ["AddressAnnouncer.cs", "EpochOperations.cs", "IEpochNode.cs", "OwnReplica.cs", "PeerDiscovery.cs", "WarmUp.cs"];
+        string[] allowed = ["AddressAnnouncer.cs", "EpochOperations.cs", "IEpochNode.cs", "OwnReplica.cs", "PeerDiscovery.cs"];
         var users = Checkout.SourceFiles("src/HotStuff.Cluster")
             .Where(file => File.ReadAllText(file) is var text && (text.Contains("HotStuffClient", StringComparison.Ordinal) || text.Contains("ClientOptions ", StringComparison.Ordinal)))
             .Select(file => Path.GetFileName(file));

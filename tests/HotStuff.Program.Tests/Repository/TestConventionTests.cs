@@ -9,8 +9,6 @@ public sealed class TestConventionTests
     [
         // Test tools and simulators.
         "Operator.cs", "SimulatedChain.cs", "SimulatedKeys.cs", "TestCluster.cs",
-        // This copies the formats of a real chain.
-        "WarmUp.cs",
         // Tests of old formats.
         "ClientCommandTests.cs", "ConnectTests.cs", "EpochSubmissionTests.cs", "FakeCluster.cs", "GenesisTests.cs",
         "OldPrintedStepTests.cs", "UnsignedChain.cs", "VersionStartTests.cs",

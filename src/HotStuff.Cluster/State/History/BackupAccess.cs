@@ -2,7 +2,6 @@ using Akka.Actor;
 using Google.Protobuf;
 using HotStuff.ClientProtocol;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 using Kind = HotStuff.ClientProtocol.BackupRequest.Types.Kind;
 
 namespace HotStuff.Cluster.Gateway;
@@ -11,10 +10,7 @@ namespace HotStuff.Cluster.Gateway;
 /// <param name="Keys">The public keys that are allowed at the moment, in lower-case hexadecimal digits. Called on any thread.</param>
 /// <param name="OwnKeys">Those of them that belong to this replica's owner.</param>
 /// <param name="Server">The <see cref="BackupServerActor"/>.</param>
-internal sealed record BackupReaders(Func<IEnumerable<string>> Keys, Func<IEnumerable<string>> OwnKeys, IActorRef Server)
-{
-    public ClientKeys Verifier { get; } = new();
-}
+internal sealed record BackupReaders(Func<IEnumerable<string>> Keys, Func<IEnumerable<string>> OwnKeys, IActorRef Server);
 
 /// <summary>Authenticates one connection's reader of backups, and passes on its requests. Only the connection's reader calls it.</summary>
 /// <remarks>
@@ -58,7 +54,7 @@ internal sealed class BackupAccess(ClientListenerOptions options, BackupReaders 
 
     private bool IsSigned(ByteString key, ByteString signature) => _nonce is { } nonce && key.Length == BatchProof.KeySize
         && ConnectionStatements.ReadBackup(options.Committee.Chain, options.Replica, nonce) is var statement
-        && readers.Verifier.Verify(key.Span, statement, signature.Span);
+        && Ed25519Keys.Verify(key.Span, statement, signature.Span);
 
     private void Reply(BackupReply reply)
     {

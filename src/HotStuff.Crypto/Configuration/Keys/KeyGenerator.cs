@@ -39,7 +39,7 @@ public static class KeyGenerator
             : (genesis, keys);
     }
 
-    /// <summary>Like <see cref="Create"/>, but adds no quotas and allows old formats. For test tools, simulators and the warm-up.</summary>
+    /// <summary>Like <see cref="Create"/>, but adds no quotas and allows old formats. For test tools and simulators.</summary>
     internal static (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) CreateInAnyFormat(
         string chain, int replicas, ChainOptions options, Func<int, ReplicaAddress>? address = null, Func<int, byte[]>? secret = null)
     {

@@ -10,7 +10,7 @@ internal sealed class Ed25519PublicKeys
     public const string Allowed = "64 hexadecimal digits";
 
     private readonly Committee _committee;
-    private readonly IVerifyingKey[] _keys;
+    private readonly byte[][] _keys;
 
     /// <summary>Takes keys that passed <see cref="IsKey"/>, in validator order.</summary>
     public Ed25519PublicKeys(Committee committee, IEnumerable<string> keys)
@@ -23,14 +23,7 @@ internal sealed class Ed25519PublicKeys
 
     /// <summary>Returns false for unknown replicas and malformed signatures, too.</summary>
     public bool Verify(ReplicaId replica, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature) =>
-        KeyOf(replica) is { } key && key.Verify(message, signature);
+        _committee.PositionOf(replica) is var position and >= 0 && Ed25519Keys.Verify(_keys[position], message, signature);
 
-    /// <summary>Verifies signatures over one message.</summary>
-    public bool[] VerifyEach(ReadOnlySpan<byte> message, IReadOnlyList<SignatureShare> shares) =>
-        Ed25519Implementation.Chosen.VerifyEach(message, shares, KeyOf);
-
-    public static IVerifyingKey? TryRead(string key) =>
-        Hexadecimal.TryRead(key, KeySize) is { } bytes ? Ed25519Implementation.Chosen.Import(bytes) : null;
-
-    private IVerifyingKey? KeyOf(ReplicaId replica) => _committee.PositionOf(replica) is var position and >= 0 ? _keys[position] : null;
+    public static byte[]? TryRead(string key) => Hexadecimal.TryRead(key, KeySize);
 }

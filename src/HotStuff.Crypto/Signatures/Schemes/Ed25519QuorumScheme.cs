@@ -81,7 +81,6 @@ internal sealed class Ed25519QuorumScheme : IQuorumScheme
     }
 
     /// <inheritdoc/>
-    /// <remarks>Verifies uncached shares together, which is cheaper. Caches valid shares even if others fail.</remarks>
     public bool VerifyCombined(ReadOnlySpan<byte> statement, Signature combined)
     {
         if (combined.Bytes.Length != BitmapSize + (_committee.Quorum * ShareSize))
@@ -90,28 +89,13 @@ internal sealed class Ed25519QuorumScheme : IQuorumScheme
         if (SignerBitmap.TryRead(_committee, combined.Bytes.Span[..BitmapSize]) is not { } signers)
             return false;
 
-        var (shares, keys) = (new List<SignatureShare>(signers.Count), new List<Digest>(signers.Count));
         for (var i = 0; i < signers.Count; i++)
         {
-            var share = new SignatureShare(signers[i], new Signature(combined.Bytes.Slice(BitmapSize + (i * ShareSize), ShareSize)));
-            var key = _known?.KeyOf(statement, share) ?? default;
-            if (_known is not null && _known.Contains(key))
-                continue;
-            shares.Add(share);
-            keys.Add(key);
+            var signature = new Signature(combined.Bytes.Slice(BitmapSize + (i * ShareSize), ShareSize));
+            if (!VerifyShare(statement, new SignatureShare(signers[i], signature)))
+                return false;
         }
 
-        if (shares.Count == 0)
-            return true;
-
-        Interlocked.Add(ref _verifications, shares.Count);
-        var isGood = _keys.VerifyEach(statement, shares);
-        for (var i = 0; i < isGood.Length; i++)
-        {
-            if (isGood[i])
-                _known?.Add(keys[i]);
-        }
-
-        return !isGood.Contains(false);
+        return true;
     }
 }

@@ -57,7 +57,6 @@ internal static class KnownBounds
                 settings.Gateway.MaxConnections + 64 + (2 * settings.Gateway.MaxPendingCommands),
                 ["Accounts.Sessions", "ConnectedClients._clients"]
             ),
-            (128, ["ClientKeys._young", "ClientKeys._old"]),
             (Math.Max(settings.Gateway.MaxConnections + 64, 2 * settings.Consensus.MaxConnections), ["ConnectionLimit._slots"]),
             (settings.Consensus.MaxQueuedBytes / Network.PeerRef.Overhead, ["DeferredFrames._queues"]),
             (2 * GroupCommit.MaxWaiting, ["GroupCommit._waiting"]),

@@ -172,11 +172,11 @@ public sealed class Ed25519QuorumSchemeTests
         for (var bad = 0; bad < 3; bad++)
             Assert.False(scheme.VerifyCombined(Statement, Certificate.Flip(8 * (1 + (64 * bad) + 7))));
 
-        // The first certificate needs three verifications, the second two (the previous and the current bad share), and the third one.
-        Assert.Equal(3 + 2 + 1, scheme.Verifications);
-        Assert.All(chain.Votes(TestChain.Statement(3)), share => Assert.True(known.Contains(known.KeyOf(Statement, share))));
+        // Each check ends at its bad share, and the third skips the first share.
+        Assert.Equal(1 + 2 + 2, scheme.Verifications);
+
         Assert.True(scheme.VerifyCombined(Statement, Certificate));
-        Assert.Equal(3 + 2 + 1, scheme.Verifications);
+        Assert.Equal(1 + 2 + 2 + 1, scheme.Verifications);
     }
 
     [Fact]

@@ -120,6 +120,30 @@ public sealed class EffectiveSettingsTests : IAsyncLifetime
     }
 
     [Theory]
+    [InlineData("hotstuff.warm-up = 30 s", "hotstuff.warm-up")]
+    [InlineData("HotStuff { WarmUp = 0 ms }", "hotstuff.warm-up")]
+    [InlineData("hotstuff.transport = dotnetty", "hotstuff.transport")]
+    public async Task A_node_starts_with_a_removed_setting_and_warns_once(string text, string key)
+    {
+        await RunAsync(text);
+
+        Assert.StartsWith($"{key} is ignored: ", Assert.Single(Warnings()), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("HOTSTUFF__WARM_UP", "1 m", "hotstuff.warm-up")]
+    [InlineData("HOTSTUFF_ED25519_VERIFIER", "builtin", "hotstuff.ed25519-verifier")]
+    public void A_variable_of_a_removed_setting_is_a_warning(string variable, string value, string key)
+    {
+        var settings = NodeSettings.From(NodeConfiguration.Load(file: null, new Hashtable { [variable] = value }));
+
+        Assert.StartsWith($"{key} is ignored: ", Assert.Single(IdleSettings.Warnings(settings)), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_host_finds_a_removed_setting_by_its_own_spelling() => Assert.Equal("hotstuff.warm-up", NodeConfiguration.Find("WarmUp"));
+
+    [Theory]
     [InlineData("auto")]
     [InlineData("required")]
     public void A_seed_does_not_start_without_a_secret(string tls) => Assert.EndsWith(

@@ -16,18 +16,12 @@ internal static class AtePairing
     public static void PairProduct(in Point<Fp> p1, PreparedG2 q1, in Point<Fp> p2, PreparedG2 q2, out Fp12 value)
     {
         PreparedG1.Prepare(p1, p2, out var prepared1, out var prepared2);
-        if (FpLanes.IsSupported)
-        {
-            LanePairing.PairProduct(prepared1, q1, prepared2, q2, out value);
-            return;
-        }
-
         MillerLoop(prepared1, q1, prepared2, q2, out value);
         FinalExponentiation.Power(value, out value);
     }
 
     /// <summary>Runs two Miller loops with shared squarings.</summary>
-    public static void MillerLoop(in PreparedG1 p1, PreparedG2 q1, in PreparedG1 p2, PreparedG2 q2, out Fp12 f)
+    private static void MillerLoop(in PreparedG1 p1, PreparedG2 q1, in PreparedG1 p2, PreparedG2 q2, out Fp12 f)
     {
         f = Fp12.One;
         var lines1 = q1.Lines;

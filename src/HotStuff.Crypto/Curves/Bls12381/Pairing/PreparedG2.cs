@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Runtime.Intrinsics;
 
 namespace HotStuff.Curves;
 
@@ -12,36 +11,16 @@ namespace HotStuff.Curves;
 [SkipLocalsInit]
 internal sealed class PreparedG2
 {
-    private const int HalfOfLanes = FpLanes.Lanes / 2;
-    private const int PairSize = 2 * FpLanes.Limbs * HalfOfLanes;
+    // 63 doublings and 5 additions.
+    private const int LineCount = 68;
 
-    private readonly Affine<Fp2> _point;
-
-    // The constructor fills only one of these two fields.
-    private readonly double[] _lanes = [];
-    private Line[]? _lines;
+    private readonly Line[] _lines;
 
     /// <summary>Records the lines from multiplying a point of order r by |x|.</summary>
-    public PreparedG2(in Affine<Fp2> point)
-    {
-        _point = point;
-        var lines = Walk(point);
-        if (FpLanes.IsSupported)
-            _lanes = ToLanes(lines);
-        else
-            _lines = lines;
-    }
+    public PreparedG2(in Affine<Fp2> point) => _lines = Walk(point);
 
-    /// <summary>Lines per point: 63 doublings and 5 additions.</summary>
-    public const int LineCount = 68;
-
-    /// <summary>The lines in Miller loop order; recomputed on first use if <see cref="FpLanes"/> is supported.</summary>
-    public ReadOnlySpan<Line> Lines => _lines ??= Walk(_point);
-
-    /// <summary>
-    /// Lines 2i and 2i + 1 for <see cref="TowerLanes.EvaluateLines"/>. Only available if the CPU supports <see cref="FpLanes"/>.
-    /// </summary>
-    internal ReadOnlySpan<double> PairOfLines(int i) => _lanes.AsSpan(i * PairSize, PairSize);
+    /// <summary>The lines in Miller loop order.</summary>
+    public ReadOnlySpan<Line> Lines => _lines;
 
     public static PreparedG2 Generator { get; } = new(G2.Generator);
 
@@ -97,26 +76,6 @@ internal sealed class PreparedG2
         Fp2.Sub(y, t.Y, out y);
         Fp2.Times(y, 1, out t.Y);
         t.X = x;
-    }
-
-    private static double[] ToLanes(Line[] lines)
-    {
-        var lanes = new double[LineCount / 2 * PairSize];
-        for (var i = 0; i < LineCount; i += 2)
-        {
-            Fp12Lanes pair = default;
-            Fp12Lanes.Write(lines[i].Constant, ref pair, 0);
-            Fp12Lanes.Write(lines[i].X, ref pair, 1);
-            Fp12Lanes.Write(lines[i + 1].Constant, ref pair, 2);
-            Fp12Lanes.Write(lines[i + 1].X, ref pair, 3);
-            for (var limb = 0; limb < FpLanes.Limbs; limb++)
-            {
-                pair.C0[limb].GetLower().CopyTo(lanes, (i / 2 * PairSize) + (HalfOfLanes * limb));
-                pair.C1[limb].GetLower().CopyTo(lanes, (i / 2 * PairSize) + (HalfOfLanes * (FpLanes.Limbs + limb)));
-            }
-        }
-
-        return lanes;
     }
 
     /// <summary>Line coefficients, to be multiplied by 1 / y_P and x_P / y_P.</summary>

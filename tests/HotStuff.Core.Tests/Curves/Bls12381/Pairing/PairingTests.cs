@@ -96,14 +96,7 @@ public sealed class PairingTests
         SecretMultiplication.Multiply(P, a, out var p);
         SecretMultiplication.Multiply(Point<Fp2>.From(G2.Generator), b, out var q);
         Assert.True(Point<Fp2>.TryToAffine(q, out var affine));
-        var prepared = new PreparedG2(affine);
-        AtePairing.Pair(p, prepared, out var value);
-
-        // Processors with AVX-512 use other code.
-        PreparedG1.Prepare(p, Point<Fp>.Infinity, out var point, out var infinity);
-        AtePairing.MillerLoop(point, prepared, infinity, prepared, out var scalar);
-        FinalExponentiation.Power(scalar, out scalar);
-        Assert.True(Fp12.Equal(value, scalar));
+        AtePairing.Pair(p, new PreparedG2(affine), out var value);
         return value;
     }
 }
