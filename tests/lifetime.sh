@@ -22,7 +22,7 @@ parts=$repository/tests/lifetime
 
 # shellcheck source=/dev/null
 for part in "$parts"/*.sh tests/released/build.sh; do source "$part"; done
-# Version 0.6.0 is the last that founds a chain in an old typed format, which an old chain has. .ci/run names this commit too.
+# Version 0.6.0 is the last that founds a chain in typed format 2. It never runs beside this build. .ci/run names this commit too.
 # shellcheck disable=SC2034
 release=34d047e4
 

@@ -209,17 +209,16 @@ public sealed class HotStuffClient : IHotStuffClient
         ClientOptions options, NextEpoch next, TimeSpan timeout, CancellationToken cancellation = default)
     {
         var change = UnsafeByteOperations.UnsafeWrap(next.ToChange(options.Genesis.Limits).Encoded);
-        return SendToValidatorsAsync(options, new ProposeEpoch { Change = change }, next, timeout, cancellation);
+        return SendToValidatorsAsync(options, new ProposeEpoch { Change = change }, timeout, cancellation);
     }
 
     /// <summary>Sends a withdrawal to all reachable validators. An answer without a problem means that the draft is withdrawn.</summary>
     internal static Task<IReadOnlyList<ProposalAnswer>> WithdrawAsync(
         ClientOptions options, Withdrawal withdrawal, TimeSpan timeout, CancellationToken cancellation = default) =>
-        SendToValidatorsAsync(
-            options, new ProposeEpoch { Withdrawal = ByteString.CopyFrom(withdrawal.Encode()) }, next: null, timeout, cancellation);
+        SendToValidatorsAsync(options, new ProposeEpoch { Withdrawal = ByteString.CopyFrom(withdrawal.Encode()) }, timeout, cancellation);
 
     private static async Task<IReadOnlyList<ProposalAnswer>> SendToValidatorsAsync(
-        ClientOptions options, ProposeEpoch request, NextEpoch? next, TimeSpan timeout, CancellationToken cancellation)
+        ClientOptions options, ProposeEpoch request, TimeSpan timeout, CancellationToken cancellation)
     {
         await CallerContext.LeaveAsync();
         var last = await SlowReplicas.AskAsync(
@@ -234,15 +233,13 @@ public sealed class HotStuffClient : IHotStuffClient
             var replicas = connection.Links.Latest;
             var answers = await connection.Queries.ProposeAsync(replicas, request, left, cancellation);
             var isFinal = answers.Count(answer => answer is not null) >= replicas.Committee.Quorum || SlowReplicas.IsQuorumAbsent(replicas);
-            return ([.. replicas.All.Select((link, i) => AnswerOf(link, answers[i], replicas.Configuration))], isFinal);
+            return ([.. replicas.All.Select((link, i) => AnswerOf(link, answers[i]))], isFinal);
         }
 
-        ProposalAnswer AnswerOf(ReplicaLink link, EpochProposed? answer, EpochConfiguration current) => answer switch
+        static ProposalAnswer AnswerOf(ReplicaLink link, EpochProposed? answer) => answer switch
         {
             null => new(link.Replica, IsReached: false, link.IsUp ? "no answer" : link.Problem),
             { Problem: "" } => new(link.Replica, IsReached: true, Problem: null),
-            { Obstacles: 0, Problem: var text } =>
-                new(link.Replica, IsReached: true, text, Objection.ObstaclesIn(text, next?.Problem(current))),
             _ => new(link.Replica, IsReached: true, answer.Problem, (Obstacles)answer.Obstacles),
         };
     }

@@ -43,38 +43,37 @@ begin_business() {
   keep_receipt_of_epoch
 }
 
-upgrade() {
+restart_with_this_build() {
   local owner
-  step 'upgrade one replica, roll it back, and upgrade it again'
+  step 'stop the chain, and start it with this build'
   ledger=version-2
   tool[auditor]=hotstuff
+  for owner in "${founders[@]}"; do
+    stop "$owner"
+    stop "$owner-signer"
+    # The response quota needs the state on disk.
+    add_setting "$owner" 'state.store = disk'
+    apply_traits "$owner"
+    tool[$owner]=hotstuff program[$owner]=$ledger
+  done
+  start "${founders[@]}"
+  wait_until_ready "${founders[@]}"
+}
+
+upgrade() {
+  restart_with_this_build
   launch watcher watch_status
-  install_program "$hostile" "$ledger" hotstuff
+  wait_for_payments
   fill_blocks
   try_operator_commands
-  install_program "$hostile" version-1 released
-  wait_for_payments
   stop "$hostile"
   keep_in_attic
-  upgrade_owner "$hostile" "$rigged"
-
-  step 'upgrade the others'
-  for owner in "${members[@]}"; do
-    upgrade_owner "$owner" "$ledger"
-    wait_for_payments
-  done
+  install_program "$hostile" "$rigged" hotstuff
   add_silent_address
   adopt_new_terms
   check_traits
   back_up alpha
   try_to_rob_alpha
-}
-
-# upgrade_owner OWNER PROGRAM: the response quota needs the state on disk.
-upgrade_owner() {
-  add_setting "$1" 'state.store = disk'
-  apply_traits "$1"
-  install_program "$1" "$2" hotstuff
 }
 
 adopt_new_terms() {
@@ -84,7 +83,7 @@ adopt_new_terms() {
   keep_receipt_of_epoch
 }
 
-# The commands of full blocks are disseminated separately, which must work between the release and this build.
+# The commands of full blocks are disseminated separately, also on an old chain.
 fill_blocks() {
   succeeds "$hostile/production/operator" hotstuff bench --payload 1024 --outstanding 2000 --duration 1s --warmup 0 \
     --genesis genesis.json --client-key client.key --grant client.grant

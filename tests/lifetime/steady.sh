@@ -2,11 +2,7 @@
 
 run_steadily() {
   local owner begin leaps=0
-  step 'upgrade'
-  ledger=version-2
-  for owner in "${founders[@]}"; do
-    upgrade_owner "$owner" "$ledger"
-  done
+  restart_with_this_build
   adopt_new_terms
   step "pay for $1 minutes"
   start_payer --lanes 20 --delete

@@ -25,27 +25,16 @@ internal enum Obstacles : uint
 /// <summary>Why a replica has not submitted an epoch change: a line for the operator, and codes for the tool.</summary>
 internal sealed record Objection(string Text, Obstacles Obstacles)
 {
-    // Tools of 0.6.0 search for these words, and its replicas send them without codes.
-    private const string NotConnected = "must follow the chain first";
-    private const string NoKeys = "cannot load its new keys";
-
     [return: NotNullIfNotNull(nameof(text))]
     public static implicit operator Objection?(string? text) => text is null ? null : new(text, Obstacles.Declined);
 
     public static Objection OfNewValidators(string names) =>
-        new($"{names} {NotConnected}: start with this file, and wait until it is connected", Obstacles.NewValidators);
+        new($"{names} must follow the chain first: start with this file, and wait until it is connected", Obstacles.NewValidators);
 
     public static Objection OfNewKeys(ReplicaId replica) => new(
-        $"{replica} {NoKeys}: "
+        $"{replica} cannot load its new keys: "
         + "the .next file beside its key file is missing, belongs to a different draft, or is unusable (see the log of its node or signer)",
         Obstacles.NewKeys);
-
-    /// <summary>The codes for a response of 0.6.0. Without them, a chain in an upgrade could begin an epoch whose keys it lacks.</summary>
-    public static Obstacles ObstaclesIn(string text, string? missingApprovals) =>
-        (text.Contains(NoKeys, StringComparison.Ordinal) ? Obstacles.NewKeys : Obstacles.None)
-        | (text.Contains(NotConnected, StringComparison.Ordinal) ? Obstacles.NewValidators
-            : missingApprovals is not null && text.StartsWith(missingApprovals, StringComparison.Ordinal) ? Obstacles.Approvals
-            : Obstacles.Declined);
 
     public Objection And(Objection? other) => other is null ? this : new($"{Text}; {other.Text}", Obstacles | other.Obstacles);
 }

@@ -235,8 +235,7 @@ internal sealed class ReplicaLink(
         {
             while (true)
             {
-                var read = await reader.ReadAsync(
-                    Welcome is not { } welcome ? handshaking : welcome.SendsHeartbeats ? silence.BeginRead() : cancellation);
+                var read = await reader.ReadAsync(Welcome is null ? handshaking : silence.BeginRead());
                 silence.EndRead();
                 var buffer = read.Buffer;
                 if (HandleAll(ref buffer, sender) is { } problem)

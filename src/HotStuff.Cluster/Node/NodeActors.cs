@@ -256,8 +256,7 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
             History = _epochs.Now.Latest.Limits.HistoryId,
             Published = snapshot => _latestPeers = snapshot,
             Observers = () => _epochs.Now.Observers,
-            Features = LinkFeatures.Fragments | LinkFeatures.Checksums
-                | (settings.SpreadAbove > 0 ? LinkFeatures.Lanes : LinkFeatures.None),
+            Features = LinkFeatures.Checksums | (settings.SpreadAbove > 0 ? LinkFeatures.Lanes : LinkFeatures.None),
         });
         var peers = StartWatched("peers", props.WithDispatcher(ConsensusSystem.ConsensusDispatcher).WithMailbox(ConsensusSystem.Mailbox));
         ConsensusSystem.WhenConnectionEnds(_system, peer => peers.Tell(new PeersActor.ConnectionEnded(peer)));

@@ -104,7 +104,6 @@ internal sealed class ServiceProgram
         start.Environment["DOTNET_CONTENTROOT"] = Folder;
         // The caller removes this folder, even if it has killed the program while that had a backup unpacked.
         start.Environment["TMPDIR"] = start.Environment["TMP"] = start.WorkingDirectory;
-        start.Environment[ProgramChannel.Variable] = "1";
         // Profiling doubles the time until the code is optimized, which a run of minutes does not regain.
         start.Environment.TryAdd("DOTNET_TieredPGO", "0");
         // .NET optimizes nothing until it has met no new method for 100 ms, or on one core for a second. There that doubles a replay.

@@ -208,7 +208,7 @@ internal static class SignedBytes
     /// <paramref name="instance"/> identifies its process, and <paramref name="history"/> the history that it follows.
     /// </summary>
     public static byte[] LinkProof(
-        ChainId chain, ReplicaId prover, ReplicaId challenger, UInt128 nonce, UInt128 token, UInt128 instance, Digest? history = null)
+        ChainId chain, ReplicaId prover, ReplicaId challenger, UInt128 nonce, UInt128 token, UInt128 instance, Digest history = default)
     {
         var writer = Begin(stackalloc byte[MaxSize], "hotstuff/link-proof/2"u8, chain);
         writer.Int32(prover.Index);
@@ -216,8 +216,7 @@ internal static class SignedBytes
         writer.UInt128(nonce);
         writer.UInt128(token);
         writer.UInt128(instance);
-        if (history is { } named)
-            writer.Digest(named);
+        writer.Digest(history);
         return writer.Written.ToArray();
     }
 

@@ -5,9 +5,6 @@ namespace HotStuff.Offline;
 /// <summary>How a service's program reports to the command that runs it: by marked lines among its own on standard error.</summary>
 internal static class ProgramChannel
 {
-    /// <summary>A program of 0.6.0 writes the marks and watches its <see cref="ParentPipe"/> only if this is set.</summary>
-    public const string Variable = "HOTSTUFF_PROGRAM_CHANNEL";
-
     /// <summary>Names the file in which the program marks its <see cref="StateMachine.RunningRequest"/> for the command.</summary>
     public const string RunningVariable = "HOTSTUFF_RUNNING_FILE";
 

@@ -33,10 +33,7 @@ public class SignedBytesTests
             Tag("hotstuff/reply/1") + chain + "00000003" + client + Hex(B.Hash),
             Hex(SignedBytes.Reply(Chain, new ReplicaId(3), new ClientId(9), B.Hash)));
         Assert.Equal(
-            Tag("hotstuff/link-proof/2") + chain + "00000003" + "00000001" + client + "0000000000000000000000000000000a" + "0000000000000000000000000000000b",
-            Hex(SignedBytes.LinkProof(Chain, new ReplicaId(3), new ReplicaId(1), 9, 10, 11)));
-        Assert.Equal(
-            Hex(SignedBytes.LinkProof(Chain, new ReplicaId(3), new ReplicaId(1), 9, 10, 11)) + chain,
+            Tag("hotstuff/link-proof/2") + chain + "00000003" + "00000001" + client + "0000000000000000000000000000000a" + "0000000000000000000000000000000b" + chain,
             Hex(SignedBytes.LinkProof(Chain, new ReplicaId(3), new ReplicaId(1), 9, 10, 11, history: Chain.Hash)));
         Assert.Equal(
             Tag("hotstuff/hello/1") + chain + "00000003" + "00000001" + client + "0000000000000000000000000000000a",

@@ -181,20 +181,16 @@ public abstract class EpochTests(bool isSigned)
     }
 
     [Fact]
-    public async Task The_responses_of_0_6_0_to_a_proposal_get_the_codes_that_they_lack()
+    public async Task The_responses_to_a_proposal_have_their_codes()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: isSigned);
-        var first = EpochChain.Of(cluster.Genesis).Latest;
-        var next = NextEpoch.Draft(first, stateMachineVersion: 2).Approve(cluster.SignerOf(cluster.Genesis.Validators[1]));
-        cluster[0].OnProposed = _ => new($"{next.Problem(first)}; r0 cannot load its new keys: the .next file", Obstacles.None);
-        cluster[1].OnProposed = _ => new("r4 must follow the chain first: start with this file", Obstacles.None);
-        cluster[2].OnProposed = _ => new("the change was withdrawn: draft a different one", Obstacles.None);
-        cluster[3].OnProposed = _ => new("r4 must follow the chain first", Obstacles.NewKeys);
+        var next = NextEpoch.Draft(EpochChain.Of(cluster.Genesis).Latest, stateMachineVersion: 2);
+        Obstacles[] codes = [Obstacles.Approvals | Obstacles.NewKeys, Obstacles.NewValidators, Obstacles.Declined, Obstacles.NewKeys];
+        foreach (var (replica, code) in codes.Index())
+            cluster[replica].OnProposed = _ => new("r4 must follow the chain first", code);
 
         var answers = await HotStuffClient.ProposeEpochAsync(new() { Genesis = cluster.Genesis }, next, TimeSpan.FromSeconds(20)).Soon();
 
-        Assert.Equal(
-            [Obstacles.Approvals | Obstacles.NewKeys, Obstacles.NewValidators, Obstacles.Declined, Obstacles.NewKeys],
-            answers.Select(answer => answer.Obstacles));
+        Assert.Equal(codes, answers.Select(answer => answer.Obstacles));
     }
 }

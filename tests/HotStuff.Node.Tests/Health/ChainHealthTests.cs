@@ -66,11 +66,8 @@ public sealed class ChainHealthTests
     }
 
     [Fact]
-    public void A_replica_of_0_6_0_is_understood_by_its_condition_and_its_older_fields()
+    public void A_status_without_findings_is_understood_by_its_condition()
     {
-        var diverged = new StatusReply(Says(Paused)) { Stopping = true, DivergedAt = 7 };
-
-        Assert.Equal([new(Stopping), new(Diverged, 7), new(Paused)], WireValues.Status(default, diverged).Findings.ToList());
         Assert.StartsWith("  r3 (gamma): connected to too few replicas; ", Of(Good, Good, Good, Says(TooFewPeers)).Lines().Last(), StringComparison.Ordinal);
         Assert.Equal("  r3 (gamma): not ready; the log says why", Of(Good, Good, Good, Says((ReplicaCondition)13)).Lines().Last());
     }

@@ -113,7 +113,7 @@ public sealed class StoredResponseTests
         Assert.Equal(RefusalKind.RequestReused, await office.SendAsync(different, "k").RefusalAsync());
     }
 
-    // The result of 0.6.0, which a replica must still give beside one of that release.
+    // Stored blocks have this result.
     [Fact]
     public void A_retry_that_names_a_member_of_a_type_without_JSON_must_have_the_same_bytes()
     {

@@ -2,7 +2,7 @@ namespace HotStuff.Client;
 
 /// <summary>One thing that is wrong with a replica. Every output renders findings through <see cref="HealthTable"/>.</summary>
 /// <param name="Code">What is wrong.</param>
-/// <param name="Value">What was measured. A replica of 0.6.0 sends no numbers.</param>
+/// <param name="Value">What was measured. A faulty replica may leave it out.</param>
 /// <param name="Limit">What the value is compared with.</param>
 internal sealed record Finding(ReplicaCondition Code, long? Value = null, long? Limit = null)
 {

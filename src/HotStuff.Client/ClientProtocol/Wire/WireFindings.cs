@@ -27,11 +27,7 @@ internal static class WireFindings
         var findings = reply.Findings.Take(MaxFindings).Where(one => IsKnown(one.Code))
             .Select(one => new Finding((ReplicaCondition)one.Code, one.HasValue ? one.Value : null, one.HasLimit ? one.Limit : null))
             .ToList();
-        // The older fields are all that 0.6.0 sends. The condition also stands in for the codes of later versions.
-        if (reply.Stopping)
-            findings.Add(new(Stopping));
-        if (reply.DivergedAt != 0)
-            findings.Add(new(Diverged, WireValues.Height(reply.DivergedAt).Number));
+        // The condition stands in for the codes of later versions.
         if (reply.Condition != (uint)Ready)
             findings.Add(new(IsKnown(reply.Condition) ? (ReplicaCondition)reply.Condition : NotReady));
         return findings.Count == 0

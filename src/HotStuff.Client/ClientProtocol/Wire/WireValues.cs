@@ -10,9 +10,6 @@ namespace HotStuff.ClientProtocol;
 /// <summary>Wire conversion of values. Invalid input yields null, never an exception.</summary>
 internal static class WireValues
 {
-    // Replicas of 0.6.0 do not report their latest typed format.
-    private const int TypedFormatOfEveryReplica = 4;
-
     public static ByteString ToWire(ChainId chain) => UnsafeByteOperations.UnsafeWrap(chain.Hash.ToArray());
 
     public static ByteString ToWire(Digest digest) => UnsafeByteOperations.UnsafeWrap(digest.ToArray());
@@ -184,7 +181,7 @@ internal static class WireValues
         StateDigest = Digest(reply.StateDigest),
         Version = IsVersion(reply.Version) ? reply.Version : "invalid",
         RulesVersion = reply.RulesVersion == 0 ? null : Small(reply.RulesVersion),
-        LatestTypedFormat = Math.Max(Small(reply.LatestTypedFormat), TypedFormatOfEveryReplica),
+        LatestTypedFormat = Small(reply.LatestTypedFormat),
         PendingEpoch = reply.PendingEpoch.Length == 0 ? null : reply.PendingEpoch,
         DroppedDraft = Digest(reply.DroppedDraft),
         Uptime = Duration(reply.UptimeMs, TimeSpan.TicksPerMillisecond),

@@ -9426,7 +9426,7 @@ namespace HotStuff.ClientProtocol {
     public const int LatestTypedFormatFieldNumber = 58;
     private uint latestTypedFormat_;
     /// <summary>
-    /// the latest typed format that the binary supports; 0 from 0.6.0, which supports 4
+    /// the latest typed format that the binary supports
     /// </summary>
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
@@ -9628,7 +9628,7 @@ namespace HotStuff.ClientProtocol {
         = pb::FieldCodec.ForMessage(594, global::HotStuff.ClientProtocol.StatusFinding.Parser);
     private readonly pbc::RepeatedField<global::HotStuff.ClientProtocol.StatusFinding> findings_ = new pbc::RepeatedField<global::HotStuff.ClientProtocol.StatusFinding>();
     /// <summary>
-    /// all reasons why the replica is not ready; 0.6.0 sends only the condition
+    /// all reasons why the replica is not ready
     /// </summary>
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
@@ -12391,7 +12391,7 @@ namespace HotStuff.ClientProtocol {
     public const int ObstaclesFieldNumber = 3;
     private uint obstacles_;
     /// <summary>
-    /// Obstacles: the problem as flags; 0 from 0.6.0
+    /// Obstacles: the problem as flags
     /// </summary>
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
@@ -13415,4 +13415,4 @@ namespace HotStuff.ClientProtocol {
 }
 
 #endregion Designer generated code
-// 4fddb4784401d5195489a2d21eb0c7f901736d8448ea7f9ffa39ce19e76063fc src/HotStuff.Client/ClientProtocol/proto/client.proto
+// d9c93f24749b4d0c58978bac99830f3f706c0ab42be0c0c5a26240220cf68b3e src/HotStuff.Client/ClientProtocol/proto/client.proto

@@ -16,7 +16,6 @@ internal sealed class Link(PeerAddress address, IActorRef target, Digest ownHist
     private TimeSpan _retryPause = PeersActor.HelloInterval;
     private TimeSpan _untilRetry;
     private UInt128? _nonceBeforeRival;
-    private Digest? _history;
     private TimeSpan _endsPause;
     private TimeSpan _untilEnds;
 
@@ -45,7 +44,7 @@ internal sealed class Link(PeerAddress address, IActorRef target, Digest ownHist
     public bool IsDisconnected { get; private set; }
 
     /// <inheritdoc cref="PeerLink.IsForeign"/>
-    public bool IsForeign => _history is { } named && named != ownHistory;
+    public bool IsForeign { get; private set; }
 
     public bool IsObserver => _among is not null;
 
@@ -88,8 +87,7 @@ internal sealed class Link(PeerAddress address, IActorRef target, Digest ownHist
     /// <summary>Counts the time since the last call. True if the ends that show this node's history are to be sent now.</summary>
     public bool AreEndsDue(TimeSpan elapsed)
     {
-        // A peer of 0.6.0 names no history, so it may have missed any restore.
-        if (!IsAuthenticated || IsDisconnected || (_history ?? default) == ownHistory || (_untilEnds -= elapsed) > TimeSpan.Zero)
+        if (!IsForeign || IsDisconnected || (_untilEnds -= elapsed) > TimeSpan.Zero)
             return false;
         _untilEnds = _endsPause = EndsBackoff.After(_endsPause);
         return true;
@@ -121,7 +119,7 @@ internal sealed class Link(PeerAddress address, IActorRef target, Digest ownHist
             Answered = null;
         Disputes = Instance != proof.Instance ? 0 : Rival is null ? Disputes : Disputes + 1;
         (Identity, IsDisconnected, Expected, Instance, Nonce, Rival) = (identity, false, proof.Token, proof.Instance, null, null);
-        (Features, _history) = (proof.Features, proof.History);
+        (Features, IsForeign) = (proof.Features, proof.History != ownHistory);
     }
 
     /// <summary>

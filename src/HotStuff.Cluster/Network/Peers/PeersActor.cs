@@ -171,15 +171,14 @@ internal sealed class PeersActor : UntypedActor, IWithTimers
             return;
         }
 
-        var history = hello.AsksHistory ? _setup.History : default(Digest?);
-        var statement = SignedBytes.LinkProof(Chain, Me, hello.From, hello.Nonce, link!.OwnToken, link.OwnInstance, history);
+        var statement = SignedBytes.LinkProof(Chain, Me, hello.From, hello.Nonce, link!.OwnToken, link.OwnInstance, _setup.History);
         var signature = _setup.Signer.Sign(statement);
         if (signature == Signature.None)
             return;
         var proof = new LinkProof(Me, hello.From, hello.Nonce, link.OwnToken, link.OwnInstance, signature)
         {
             Features = _setup.Features,
-            History = history,
+            History = _setup.History,
         };
         link.Target.Tell(WireEncoder.Encode(proof), ActorRefs.NoSender);
         if (link.IsAuthenticated && link.Instance != hello.Instance)
@@ -257,7 +256,7 @@ internal sealed class PeersActor : UntypedActor, IWithTimers
         var signature = _setup.Signer.Sign(SignedBytes.Hello(Chain, Me, peer, nonce, link.OwnInstance));
         if (signature == Signature.None)
             return;
-        var hello = new Hello(Me, peer, link.OwnInstance, nonce, Hello.CurrentVersion, signature) { AsksHistory = true };
+        var hello = new Hello(Me, peer, link.OwnInstance, nonce, Hello.CurrentVersion, signature);
         link.Target.Tell(WireEncoder.Encode(hello), ActorRefs.NoSender);
     }
 

@@ -74,7 +74,7 @@ internal static class Manifests
     /// <summary>A dissemination message, for peers that announce <see cref="LinkFeatures.Lanes"/>.</summary>
     internal const string Spread = "D1";
 
-    /// <summary>Block checksums, for peers that announce <see cref="LinkFeatures.Checksums"/>.</summary>
+    /// <summary>Block checksums.</summary>
     internal const string Checksums = "X1";
 
     /// <summary>Whether the frame carries client commands or application state.</summary>
@@ -99,9 +99,8 @@ internal static class Manifests
 internal enum LinkFeatures : uint
 {
     None = 0,
-
-    /// <summary>Every replica reads fragments, but one of 0.6.0 sends them only to peers that say so.</summary>
-    Fragments = 1,
     Lanes = 2,
+
+    /// <summary>Every replica reads checksums, but one of 0.7.0 sends them only to peers that say so.</summary>
     Checksums = 4,
 }

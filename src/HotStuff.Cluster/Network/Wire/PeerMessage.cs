@@ -126,9 +126,6 @@ internal sealed record Hello(ReplicaId From, ReplicaId To, UInt128 Instance, UIn
     /// <summary>The current wire protocol version.</summary>
     public const int CurrentVersion = 2;
 
-    /// <summary>Whether the proof is to name its history. A node of 0.6.0 could not verify such a proof.</summary>
-    internal bool AsksHistory { get; init; }
-
     public override ReplicaId From { get; } = From;
 
     internal IFrameSource? Source { get; init; }
@@ -146,8 +143,8 @@ internal sealed record LinkProof(ReplicaId From, ReplicaId To, UInt128 Nonce, UI
 {
     internal LinkFeatures Features { get; init; }
 
-    /// <summary>The history id of the prover's latest known epoch; null if either side runs 0.6.0.</summary>
-    internal Digest? History { get; init; }
+    /// <summary>The history id of the prover's latest known epoch.</summary>
+    internal Digest History { get; init; }
 
     public override ReplicaId From { get; } = From;
 

@@ -36,14 +36,11 @@ internal partial struct WireCodec
         Nonce = Write(hello.Nonce),
         Version = (uint)hello.Version,
         Signature = Write(hello.Signature),
-        AsksHistory = hello.AsksHistory,
+        AsksHistory = true,
     };
 
     private Hello Read(Wire.Hello wire) => new(
-        Replica(wire.From), Replica(wire.To), Token(wire.Instance), Token(wire.Nonce), Positive(wire.Version), Signature(wire.Signature))
-    {
-        AsksHistory = wire.AsksHistory,
-    };
+        Replica(wire.From), Replica(wire.To), Token(wire.Instance), Token(wire.Nonce), Positive(wire.Version), Signature(wire.Signature));
 
     public static Wire.LinkProof Write(LinkProof proof) => new()
     {
@@ -54,14 +51,14 @@ internal partial struct WireCodec
         Instance = Write(proof.Instance),
         Signature = Write(proof.Signature),
         Features = (uint)proof.Features,
-        History = proof.History is { } history ? Write(history) : ByteString.Empty,
+        History = Write(proof.History),
     };
 
     private LinkProof Read(Wire.LinkProof wire) => new(
         Replica(wire.From), Replica(wire.To), Token(wire.Nonce), Token(wire.Token), Token(wire.Instance), Signature(wire.Signature))
     {
         Features = (LinkFeatures)wire.Features,
-        History = wire.History.IsEmpty ? null : Digest(wire.History),
+        History = Digest(wire.History),
     };
 
     /// <summary>Encodes all fields but the token. The batches are copied once, straight into the result.</summary>

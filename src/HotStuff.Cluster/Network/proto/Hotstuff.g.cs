@@ -9614,7 +9614,7 @@ namespace HotStuff.Network.Wire {
     public const int AsksHistoryFieldNumber = 7;
     private bool asksHistory_;
     /// <summary>
-    /// 0.6.0 does not, and cannot verify a proof that names a history
+    /// always true, because 0.7.0 names its history only on request
     /// </summary>
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
@@ -10062,7 +10062,7 @@ namespace HotStuff.Network.Wire {
     public const int HistoryFieldNumber = 8;
     private pb::ByteString history_ = pb::ByteString.Empty;
     /// <summary>
-    /// 32 bytes, if the challenge has asked for it
+    /// 32 bytes
     /// </summary>
     [global::System.Diagnostics.DebuggerNonUserCodeAttribute]
     [global::System.CodeDom.Compiler.GeneratedCode("protoc", null)]
@@ -11146,4 +11146,4 @@ namespace HotStuff.Network.Wire {
 }
 
 #endregion Designer generated code
-// 09c536b71f1ebf85eb3595f76b01889e2fc53d89267f57e1c7c4e332c932e6b0 src/HotStuff.Cluster/Network/proto/hotstuff.proto
+// f9734429a413765efcf5da921371285cf9667b36e13ee930e97e52ebcc115308 src/HotStuff.Cluster/Network/proto/hotstuff.proto

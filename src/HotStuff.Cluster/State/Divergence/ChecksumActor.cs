@@ -51,7 +51,7 @@ internal sealed class ChecksumActor(ChecksumActor.Setup setup) : UntypedActor, I
     {
         // A removed node gets no checksums, with which it could test guesses of later values.
         var known = setup.Membership.Now;
-        foreach (var link in _peers.Links.Concat(_peers.ConnectedObservers).Where(link => link.Features.HasFlag(LinkFeatures.Checksums)))
+        foreach (var link in _peers.Links.Concat(_peers.ConnectedObservers).Where(link => link.IsPresent))
         {
             if (!known.HasRemoved(link.Address.Replica) && _comparison.NextFor(link.Address.Replica) is { } next)
                 link.Target.Tell(WireEncoder.Encode(new ChecksumFrame(link.Own, setup.Self, next)), ActorRefs.NoSender);

@@ -160,11 +160,7 @@ internal sealed class NextEpoch
     }
 
     /// <summary>Explains why the epoch cannot start yet; null if it can.</summary>
-    public string? Problem(EpochConfiguration current)
-    {
-        // Tools of 0.6.0 compare this text with the replicas' responses, so it must not depend on anybody's genesis file.
-        return ProblemWith(current, new OwnerNames(Configuration.Limits.Owners));
-    }
+    public string? Problem(EpochConfiguration current) => ProblemWith(current, new OwnerNames(Configuration.Limits.Owners));
 
     internal string? ProblemWith(EpochConfiguration current, OwnerNames names) => EpochRules.WhyNot(current, Configuration)
         ?? Missing(current, names)

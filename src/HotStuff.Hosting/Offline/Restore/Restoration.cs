@@ -55,7 +55,7 @@ internal sealed class Restoration(ProvenHistory history)
         }
 
         // Without a record, the replica asks the others what it has signed, as it does with an empty disk.
-        // The floor keeps a program that is still built with 0.6.0 from voting in the lost history.
+        // A repeated restore needs the record's certificate. The floor prevents votes in the lost history, even if the id's file is lost.
         if (Id is not null)
             store.Persist(SafetyRecord.Initial(history.Certificate) with { Floor = LiveSalvage.Floor });
         store.Flush();

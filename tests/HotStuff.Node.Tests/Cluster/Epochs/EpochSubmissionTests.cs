@@ -44,13 +44,13 @@ public sealed class EpochSubmissionTests
     }
 
     [Fact]
-    public void A_replica_that_reports_no_typed_format_cannot_run_the_move_from_format_4()
+    public void A_replica_that_reports_an_older_typed_format_cannot_run_the_move_from_format_4()
     {
         var chain = KeyGenerator.CreateInAnyFormat("format", 4, ChainOptions.Default with { Limits = Limits with { TypedFormat = 4 } }).Genesis;
         var first = EpochConfiguration.Of(chain);
         var next = NextEpoch.Draft(first, limits: first.Limits with { TypedFormat = Latest.Format }).Configuration;
         var reply = WireValues.ToWire(id: 1, Report());
-        var (current, old) = (WireValues.Status(default, reply), WireValues.Status(default, new(reply) { LatestTypedFormat = 0 }));
+        var (current, old) = (WireValues.Status(default, reply), WireValues.Status(default, new(reply) { LatestTypedFormat = 5 }));
 
         Assert.Null(new EpochReadiness(new ChainStatus(first, [current, current, current, old]), next).WhyItWouldStop);
         Assert.Matches(

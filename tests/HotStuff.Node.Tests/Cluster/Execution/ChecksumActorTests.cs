@@ -6,19 +6,19 @@ namespace HotStuff.Cluster.Tests;
 public sealed class ChecksumActorTests : ActorTests
 {
     [Fact]
-    public void Checksums_go_only_to_peers_that_announce_them_because_older_ones_would_disconnect()
+    public void Checksums_go_only_to_connected_peers()
     {
-        var (older, newer) = (CreateTestProbe(), CreateTestProbe());
+        var (gone, connected) = (CreateTestProbe(), CreateTestProbe());
         var own = new BlockChecksums();
         own.Add(new Height(1), default);
         var actor = ActorOfAsTestActorRef<ChecksumActor>(ChecksumActor.Props(
             new ChecksumActor.Setup(new ReplicaId(0), TestValidators.Four.Genesis.Committee, own, Setups.EmptyState(TestValidators.Four.Genesis), ActorRefs.Nobody, NamedKeys.Knowing(""))));
-        actor.Tell(Changed([Proven(1, older) with { Features = LinkFeatures.Lanes }, Proven(2, newer) with { Features = LinkFeatures.Checksums }]));
+        actor.Tell(Changed([Proven(1, gone) with { IsDisconnected = true }, Proven(2, connected)]));
 
         actor.Tell(new ChecksumActor.Exchange());
 
-        Assert.Equal(Manifests.Checksums, newer.ExpectMsg<OutboundFrame>().Manifest);
-        older.ExpectNoMsg(TimeSpan.Zero);
+        Assert.Equal(Manifests.Checksums, connected.ExpectMsg<OutboundFrame>().Manifest);
+        gone.ExpectNoMsg(TimeSpan.Zero);
     }
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class ChecksumActorTests : ActorTests
         own.Add(new Height(1), default);
         var setup = new ChecksumActor.Setup(new ReplicaId(0), TestValidators.Four.Genesis.Committee, own, Setups.EmptyState(TestValidators.Four.Genesis), ActorRefs.Nobody, NamedKeys.Knowing("-1a"));
         var actor = ActorOfAsTestActorRef<ChecksumActor>(ChecksumActor.Props(setup));
-        actor.Tell(Changed([Proven(1, removed) with { Features = LinkFeatures.Checksums }, Proven(2, staying) with { Features = LinkFeatures.Checksums }]));
+        actor.Tell(Changed([Proven(1, removed), Proven(2, staying)]));
 
         actor.Tell(new ChecksumActor.Exchange());
 

@@ -200,23 +200,20 @@ public sealed class PeersActorTests : Akka.TestKit.Xunit2.TestKit
     }
 
     [Fact]
-    public void A_proof_whose_history_was_changed_or_removed_is_rejected()
+    public void A_proof_whose_history_was_changed_is_rejected()
     {
         var proof = ProofOf(1, Challenge(1), history: Restored);
 
-        _actor.Tell(proof with { History = default(Digest) });
-        _actor.Tell(proof with { History = null });
+        _actor.Tell(proof with { History = default });
 
-        Refused(LinkRefusal.BadSignature, 2);
+        Refused(LinkRefusal.BadSignature, 1);
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void A_peer_that_does_not_name_the_restored_history_is_shown_it_at_once_and_then_with_backoff(bool isOfRelease06)
+    [Fact]
+    public void A_peer_that_does_not_name_the_restored_history_is_shown_it_at_once_and_then_with_backoff()
     {
         FollowRestore();
-        _actor.Tell(ProofOf(1, Challenge(1), history: isOfRelease06 ? null : default(Digest)));
+        _actor.Tell(ProofOf(1, Challenge(1)));
         _actor.Tell(ProofOf(2, Challenge(2), history: Restored));
 
         var ticks = Enumerable.Range(0, 100).SelectMany(tick =>
@@ -226,21 +223,19 @@ public sealed class PeersActorTests : Akka.TestKit.Xunit2.TestKit
             return changes.SelectMany(change => change.ToShowHistory.Select(peer => (peer.Index, tick, change.Peers.Find(peer)!.IsUp)));
         });
 
-        Assert.Equal(((int[])[0, 1, 3, 7, 15, 31, 63, 95]).Select(tick => (1, tick, isOfRelease06)), ticks.ToList());
+        Assert.Equal(((int[])[0, 1, 3, 7, 15, 31, 63, 95]).Select(tick => (1, tick, false)), ticks.ToList());
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public void After_a_restore_is_learned_a_new_instance_proves_its_history_unless_the_peer_cannot_verify_that(bool asks)
+    [Fact]
+    public void After_a_restore_is_learned_a_new_instance_proves_its_history()
     {
         var before = FollowRestore();
         Assert.NotEqual(before.Instance, Challenge(1).Instance);
 
-        _actor.Tell(HelloOf(1, Instance(1), 5) with { AsksHistory = asks });
+        _actor.Tell(HelloOf(1, Instance(1), 5));
 
         var proof = Receive<LinkProof>(1);
-        Assert.Equal(asks ? Restored : null, proof.History);
+        Assert.Equal(Restored, proof.History);
         var statement = SignedBytes.LinkProof(Samples.Chain, proof.From, proof.To, 5, proof.Token, proof.Instance, proof.History);
         Assert.True(FakeSigner.Verify(proof.From, statement, proof.Signature));
     }
@@ -564,7 +559,7 @@ public sealed class PeersActorTests : Akka.TestKit.Xunit2.TestKit
     private static UInt128 Instance(int peer) => (UInt128)(0x100 + peer);
 
     private static LinkProof ProofOf(
-        int from, Hello hello, ulong token = 0x42, int? signer = null, int to = 0, UInt128? instance = null, Digest? history = null)
+        int from, Hello hello, ulong token = 0x42, int? signer = null, int to = 0, UInt128? instance = null, Digest history = default)
     {
         var prover = new ReplicaId(from);
         var process = instance ?? Instance(from);
@@ -579,7 +574,6 @@ public sealed class PeersActorTests : Akka.TestKit.Xunit2.TestKit
     private Hello FollowRestore()
     {
         var before = _peers.Keys.Select(Challenge).ToList()[0];
-        Assert.True(before.AsksHistory);
         var peers = Latest().Links.Select(link => link.Address).ToList();
         _actor.Tell(new PeersActor.Know(peers, [], new FakeSigner(0), FakeSigner.Verify) { History = Restored });
         return before;
