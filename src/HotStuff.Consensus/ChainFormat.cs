@@ -18,11 +18,6 @@ internal readonly struct ChainFormat(bool signedCommands, bool batchDigests, int
     /// <summary>A client and a replica prove their identities to each other when they connect.</summary>
     public bool AuthenticatesConnections => signedCommands;
 
-    /// <summary>
-    /// A session's id contains the height at which it started. An evicted session never opens again, so its client starts a new one.
-    /// </summary>
-    public bool ExpiresSessions => signedCommands;
-
     /// <summary>Replicas sign a result together with its command and height, so that it convinces a third party.</summary>
     public bool HasReceipts => signedCommands;
 

@@ -1,7 +1,7 @@
 # Steady load on a state of constant size: 20 payments per second, each of which is deleted again, while twelve days pass.
 
 run_steadily() {
-  local owner begin leaps=0
+  local begin leaps=0
   restart_with_this_build
   adopt_new_terms
   step "pay for $1 minutes"

@@ -35,11 +35,7 @@ internal sealed class ClientTable
     /// </summary>
     internal const int MaxLongBytes = 8 * 1024 * 1024;
 
-    // Snapshot format versions. Signed adds the highest birth height of an evicted session, and each batch's height and command digest.
-    private const byte Unsigned = 1;
-    private const byte Signed = 2;
-
-    // This snapshot format version adds grants and revocations to Signed.
+    // This snapshot format version adds grants and revocations to that of the SessionRules.
     private const byte Granted = 3;
 
     private readonly SessionRules _rules;
@@ -473,7 +469,7 @@ internal sealed class ClientTable
         _kept.Remove(node);
     }
 
-    private byte Version => Access is not null ? Granted : _limits.Format.ExpiresSessions ? Signed : Unsigned;
+    private byte Version => Access is not null ? Granted : _rules.SnapshotVersion;
 
     /// <summary>Writes clients in order of activity, then results in order of execution. Equal tables write equal bytes.</summary>
     public void Snapshot(IBufferWriter<byte> destination)
@@ -493,8 +489,7 @@ internal sealed class ClientTable
     {
         var writer = new CanonicalWriter(destination.GetSpan(1 + 8 + 4 + 4));
         writer.Byte(Version);
-        if (_limits.Format.ExpiresSessions)
-            writer.Int64(_forgottenBirth);
+        _rules.WriteForgottenBirth(ref writer, _forgottenBirth);
         writer.Int32(_sessions.Count);
         writer.Int32(_kept.Count);
         destination.Advance(writer.Length);
@@ -539,8 +534,7 @@ internal sealed class ClientTable
     {
         var table = new ClientTable(limits, access) { Counters = counters };
         var version = reader.Byte();
-        if (limits.Format.ExpiresSessions)
-            table._forgottenBirth = reader.Int64();
+        table._forgottenBirth = table._rules.ReadForgottenBirth(ref reader);
         var sessions = reader.Int32();
         var kept = reader.Int32();
         if (reader.Failed
@@ -599,7 +593,7 @@ internal sealed class ClientTable
         var client = new ClientId(reader.UInt128());
         var first = reader.Int64();
         var count = reader.Int32();
-        Execution? execution = _limits.Format.HasReceipts ? new Execution(new Height(reader.Int64()), reader.Digest()) : null;
+        var execution = _rules.ReadExecution(ref reader);
         if (_limits.Format.HasLastingReceipts)
         {
             var (time, member) = (reader.Int64(), reader.Digest());

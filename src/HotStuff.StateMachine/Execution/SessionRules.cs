@@ -8,6 +8,8 @@ internal class SessionRules
     private static readonly SessionRules Signed = new();
     private static readonly SessionRules Unsigned = new UnsignedSessionRules();
 
+    public virtual byte SnapshotVersion => 2;
+
     public static SessionRules Of(ProtocolLimits limits) => limits.Format.HasSignedCommands ? Signed : Unsigned;
 
     /// <summary>Such a session must not open, because its eviction would lock out all new sessions.</summary>
@@ -21,4 +23,10 @@ internal class SessionRules
 
     /// <summary>The size limit of the next result, given the rest of the block's budget and of the batch's retention limit.</summary>
     public virtual long RoomForResult(long budget, long retainable) => budget;
+
+    public virtual void WriteForgottenBirth(ref CanonicalWriter writer, long birth) => writer.Int64(birth);
+
+    public virtual long ReadForgottenBirth(ref CanonicalReader reader) => reader.Int64();
+
+    public virtual Execution? ReadExecution(ref CanonicalReader reader) => new(new Height(reader.Int64()), reader.Digest());
 }

@@ -9,6 +9,8 @@ namespace HotStuff.StateMachine;
 /// </remarks>
 internal sealed class UnsignedSessionRules : SessionRules
 {
+    public override byte SnapshotVersion => 1;
+
     public override bool IsBornAfter(ClientId session, Height height) => false;
 
     public override long ForgottenBirthAfter(ClientId evicted, long before) => before;
@@ -16,4 +18,12 @@ internal sealed class UnsignedSessionRules : SessionRules
     public override Execution? ForReceipts(Execution execution) => null;
 
     public override long RoomForResult(long budget, long retainable) => Math.Max(budget, retainable);
+
+    public override void WriteForgottenBirth(ref CanonicalWriter writer, long birth)
+    {
+    }
+
+    public override long ReadForgottenBirth(ref CanonicalReader reader) => -1;
+
+    public override Execution? ReadExecution(ref CanonicalReader reader) => null;
 }

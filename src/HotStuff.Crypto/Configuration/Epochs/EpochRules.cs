@@ -107,12 +107,15 @@ internal static class EpochRules
         EpochTerms With(Digest id) => next with { Limits = next.Limits with { HistoryId = id } };
     }
 
+    public static int HistoryAfter(ProtocolLimits current, Salvage? salvage) =>
+        current.History + (salvage is not null && current.SignedCommands ? 1 : 0);
+
     private static string? WhyOtherHistory(EpochConfiguration before, EpochTerms terms)
     {
         var (current, next, salvage) = (before.Limits, terms.Limits, terms.Salvage);
         if (next.HistoryId != InHistory(before, terms).Limits.HistoryId)
             return "it belongs to another history of this chain, such as one that a restore gave up: draft it again";
-        if (next.History != current.History + (salvage is not null && current.SignedCommands ? 1 : 0))
+        if (next.History != HistoryAfter(current, salvage))
             return $"history is {next.History} after {current.History}; only a salvage changes it, by adding 1";
         return !next.Revoked.All.IsEmpty && (salvage is null || next.Authorities is null)
             ? "only the salvage of a chain with authorities can revoke keys"

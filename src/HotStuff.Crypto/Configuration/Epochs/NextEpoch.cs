@@ -91,7 +91,7 @@ internal sealed class NextEpoch
                 BatchDigests = current.Limits.BatchDigests,
                 StateMachine = limits?.StateMachine ?? current.Limits.StateMachine,
                 TypedFormat = Math.Max(current.Limits.TypedFormat, limits?.TypedFormat ?? 1),
-                History = current.Limits.History + (salvage is not null && current.Limits.SignedCommands ? 1 : 0),
+                History = EpochRules.HistoryAfter(current.Limits, salvage),
                 HistoryId = current.Limits.HistoryId,
                 Revoked = revoked ?? RevocationList.Empty,
             },

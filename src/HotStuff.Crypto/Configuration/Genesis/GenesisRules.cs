@@ -83,13 +83,7 @@ internal static class GenesisRules
             throw Wrong(source, "stateMachine", machine, MachineNames.Allowed);
         if (limits.Problem() is { } problem)
             throw new ConfigurationProblemException($"{source}: limits.{problem}");
-        // Earlier formats cannot discard the upload of a refused write, and format 1 does not bound the stored responses.
-        if (limits is { StorageQuota: not null, TypedFormat: < 3 })
-            throw NeedsFormat("storageQuota", 3);
-        if (limits is { ResponseQuota: not null, TypedFormat: < 3 })
-            throw NeedsFormat("responseQuota", 3);
-        if (limits is { HistoryQuota: not null, Format.MayHaveHistoryQuota: false })
-            throw NeedsFormat("historyQuota", 4);
+        OldFormatLimits.CheckQuotas(source, limits);
         // With one quota for all, any client could lock the others out.
         if (limits is { HistoryQuota: not null, Authorities: null })
             throw new ConfigurationProblemException($"{source}: limits.historyQuota needs authorities, which tell the members apart");
@@ -97,9 +91,6 @@ internal static class GenesisRules
             throw new ConfigurationProblemException($"{source}: owners: {ambiguous}");
         if (ProtocolRules.ResilienceOf(protocol) == Resilience.OneFifth)
             CheckOneRound(source, protocol, leaders, signatures);
-
-        ConfigurationProblemException NeedsFormat(string limit, int format) =>
-            new($"{source}: limits.{limit} needs typed format {format} or later: add {ProtocolLimits.LatestFormatOption}");
     }
 
     /// <summary>Validates the version of the rules with which a new chain begins.</summary>
@@ -109,8 +100,7 @@ internal static class GenesisRules
             throw ConfigurationProblemException.Of(source, "stateMachineVersion", $"{version}", "1 or more");
         if (version > 1 && MachineNames.IsBuiltIn(limits.StateMachine))
             throw ConfigurationProblemException.Of(source, "stateMachineVersion", $"{version}", "1 with a built-in state machine");
-        if (version > 1 && !limits.Format.MayBeginAtLaterVersion)
-            throw new ConfigurationProblemException($"{source}: stateMachineVersion {version} needs typed format 4 or later");
+        OldFormatLimits.CheckFirstVersion(source, version, limits);
     }
 
     public static void CheckOwnersReplicas(string source, ProtocolLimits limits, int nextReplica)
