@@ -80,7 +80,7 @@ internal sealed class SignedHistory : IDisposable
     {
         var statement = new CheckpointStatement(block.Epoch, block.Height, block.Id, AuditExecution.DigestOfSnapshot(_state, block));
         var combined = _epochs.Chain.History.Latest.Combine(statement, Shares(SignedBytes.Checkpoint(Chain, statement)));
-        _archive.Append(RecordKind.Checkpoint, HistoryProofs.Encode(combined.Certificate!.Value));
+        _archive.Append(RecordKind.Checkpoint, ArchiveProofs.Encode(combined.Certificate!.Value));
     }
 
     private List<SignatureShare> Shares(byte[] statement) =>

@@ -40,7 +40,7 @@ public sealed class ReplicaNode : IOperatedNode, IEpochNode, IAsyncDisposable
         _shutdown = new NodeShutdown(opened.Signer, opened.Runtime);
         _actors = new NodeActors(settings, genesis, opened, _shutdown);
         _clientPort = new ClientPort(settings, genesis, opened);
-        _ops = new OpsMembership(settings, opened.Self, opened.Epochs, loggers, _shutdown);
+        _ops = new OpsMembership(settings, opened.Self, opened.Epochs, loggers, () => _shutdown.HasBegun);
         _status = new StatusReporter(settings, genesis, opened, _actors, _clientPort, _ops, _shutdown);
         _epochOperations = new EpochOperations(
             settings, opened.Self, opened.Epochs, opened.Signer, opened.System, () => _actors.LatestPeers);

@@ -103,7 +103,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             ["CutOff"]) { FirstSeed = 109 },
         new(
             "any process at a new validator's address lets its epoch begin",
-            "src/HotStuff.Cluster/Epochs/EpochOperations.cs",
+            "src/HotStuff.Cluster/Node/Epochs/EpochOperations.cs",
             "is { IsUp: true, Identity: { } proof } && epochs.Known.Authenticate(proof)?.PublicKey == joining.IdentityKey",
             "is not null",
             ["nodes: liars,reconfigure"],

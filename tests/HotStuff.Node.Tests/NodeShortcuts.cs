@@ -37,5 +37,5 @@ internal static class NodeShortcuts
 
     public static bool TrySendQueryReply(
         this ClientConnection connection, long id, Height height, ReadOnlyMemory<byte> result, QueryOutcome outcome = QueryOutcome.Answered) =>
-        connection.TrySendAnswer(new ExecutorActor.Answered(connection, id, height, result) { Outcome = outcome });
+        connection.TrySendAnswer(new QueryAnswered(connection, id, height, result) { Outcome = outcome });
 }

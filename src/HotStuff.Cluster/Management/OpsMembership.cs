@@ -6,7 +6,7 @@ namespace HotStuff.Cluster;
 
 /// <summary>A replica's membership in the management cluster, which it may leave and join again. Thread-safe.</summary>
 internal sealed class OpsMembership(
-    NodeSettings settings, ReplicaId self, NodeEpochs epochs, IReadOnlyList<string>? loggers, NodeShutdown shutdown)
+    NodeSettings settings, ReplicaId self, NodeEpochs epochs, IReadOnlyList<string>? loggers, Func<bool> isStopping)
 {
     private readonly Lock _lock = new();
     private OpsSystem? _ops;
@@ -17,7 +17,7 @@ internal sealed class OpsMembership(
     /// <summary>Null if the replica may join. An observer may not, because any member can remove the others.</summary>
     public string? WhyNot => epochs.Now.IsObserver ? "it is an observer"
         : !settings.Ops.Enabled ? "hotstuff.ops.enabled is off"
-        : shutdown.HasBegun ? "it is stopping"
+        : isStopping() ? "it is stopping"
         : null;
 
     /// <summary>Joins and shares the <paramref name="feed"/> actor's frames. False if it is a member already, or may not join.</summary>

@@ -121,7 +121,7 @@ internal sealed record NodeReport(NodeStatus Status, Holdings? Holdings)
     internal StateMachine.StorageUsage? Storage { get; init; }
 
     /// <summary>Null unless a command quota is in force.</summary>
-    internal StateMachine.StorageUsage? HistoryUsage { get; init; }
+    internal StateMachine.StorageUsage? CommandUsage { get; init; }
 
     internal IReadOnlyList<StateMachine.ResponseShare>? Responses { get; init; }
 

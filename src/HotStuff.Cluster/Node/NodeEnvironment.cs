@@ -1,7 +1,4 @@
 using System.Diagnostics;
-using Akka.Actor;
-using Akka.Actor.Setup;
-using Akka.Configuration;
 using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
@@ -14,7 +11,7 @@ namespace HotStuff.Cluster;
 /// The one place from which a node gets its clock, randomness, scheduler, links and stores. This class provides the real ones, and the
 /// node simulator overrides them.
 /// </summary>
-internal class NodeEnvironment(HostRuntime runtime)
+internal class NodeEnvironment(HostRuntime runtime) : ActorEnvironment(runtime)
 {
     private static readonly TimeSpan BetweenPeaks = TimeSpan.FromSeconds(1);
 
@@ -22,12 +19,8 @@ internal class NodeEnvironment(HostRuntime runtime)
 
     public static NodeEnvironment Real { get; } = new(HostRuntime.Default);
 
-    public HostRuntime Runtime => runtime;
-
     /// <summary>False if all actors share one thread, so that none could notice a hang.</summary>
     public virtual bool WatchesExecutor => true;
-
-    public static NodeEnvironment Of(ActorSystem system) => system.Settings.Setup.Get<EnvironmentSetup>().GetOrElse(null!)?.Value ?? Real;
 
     /// <summary>The epoch that the operator has given to this replica; null if none.</summary>
     public virtual NextEpoch? LoadNextEpoch(NodeSettings settings) => settings.NextEpochFile is { } file ? NextEpoch.Load(file) : null;
@@ -64,29 +57,11 @@ internal class NodeEnvironment(HostRuntime runtime)
     /// <summary>Null if the node keeps no archive.</summary>
     public virtual ArchivedStore? OpenArchive(NodeSettings settings, Genesis genesis, IReplicaStore blocks, KnownEpochs epochs) =>
         settings.ArchiveDirectory is { } path
-            ? new ArchivedStore(blocks, new ArchiveDirectory(path, settings.DataDirectory, runtime, new ArchiveDisk()), genesis, epochs)
+            ? new ArchivedStore(blocks, new ArchiveDirectory(path, settings.DataDirectory, Runtime, new ArchiveDisk()), genesis, epochs)
             : null;
 
     public virtual LastBackup OpenLastBackup(NodeSettings settings) =>
-        new(settings.Durability == Durability.Memory ? null : settings.DataDirectory, runtime.Time);
-
-    /// <summary>Starts the consensus system, which listens for peers on return.</summary>
-    public virtual ActorSystem StartSystem(Config config, ActorSystemSetup setup) => ActorSystem.Create(
-        ConsensusSystem.Name,
-        setup.And(BootstrapSetup.Create().WithConfig(config)).And(new RuntimeSetup(runtime)).And(new EnvironmentSetup(this)));
-
-    public virtual async Task StopSystemAsync(ActorSystem system)
-    {
-        await AkkaLogs.DrainAsync(system);
-        await system.Terminate();
-    }
-
-    /// <summary>The address at which peers reach the system.</summary>
-    public virtual Address AddressOf(ActorSystem system) => ((ExtendedActorSystem)system).Provider.DefaultAddress;
-
-    /// <summary>References an actor of another system. A message to it opens a connection if there is none.</summary>
-    public virtual IInternalActorRef Resolve(ActorSystem system, ActorPath remote) =>
-        (IInternalActorRef)((ExtendedActorSystem)system).Provider.ResolveActorRef(remote.ToString());
+        new(settings.Durability == Durability.Memory ? null : settings.DataDirectory, Runtime.Time);
 
     public virtual ProcessUsage MeasureProcess()
     {
@@ -105,19 +80,13 @@ internal class NodeEnvironment(HostRuntime runtime)
     // On Linux, Process reads one file per thread. The value is cached, because every client that was idle requests a status.
     private long RecentPeak()
     {
-        if (_peak is { } known && runtime.Time.GetElapsedTime(known.At) < BetweenPeaks)
+        if (_peak is { } known && Runtime.Time.GetElapsedTime(known.At) < BetweenPeaks)
             return known.Bytes;
         using var process = Process.GetCurrentProcess();
-        return (_peak = new PeakMemory(process.PeakWorkingSet64, runtime.Time.GetTimestamp())).Bytes;
+        return (_peak = new PeakMemory(process.PeakWorkingSet64, Runtime.Time.GetTimestamp())).Bytes;
     }
 
     private sealed record PeakMemory(long Bytes, long At);
-
-    // Akka finds a setup by its exact type, which a subclass of the environment would not have.
-    private sealed class EnvironmentSetup(NodeEnvironment value) : Setup
-    {
-        public NodeEnvironment Value => value;
-    }
 }
 
 /// <summary>What a node's process has used since it started.</summary>

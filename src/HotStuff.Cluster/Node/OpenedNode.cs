@@ -8,7 +8,7 @@ namespace HotStuff.Cluster;
 /// <summary>The resources that a node opens before it starts any actor.</summary>
 internal sealed record OpenedNode(ReplicaId Self, IReplicaStore Store, NodeEpochs Epochs, ActorSystem System, StepRecorder? Recorder)
 {
-    public NodeEnvironment Environment { get; } = NodeEnvironment.Of(System);
+    public NodeEnvironment Environment { get; } = (NodeEnvironment)ActorEnvironment.Of(System);
 
     public HostRuntime Runtime => Environment.Runtime;
 

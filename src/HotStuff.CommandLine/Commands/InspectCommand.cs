@@ -81,8 +81,8 @@ internal sealed class InspectCommand : FileCommand
             machine = BuiltInMachines.Choose(machine, genesis) ?? throw ProblemException.Usage(NameOneMachine);
         var start = _period.FindBackup(arguments, isArchive ? null : backup, archives, genesis, files.Progress);
         var file = start is null ? null : Path.GetFullPath(await files.PlainBackupAsync(start, Genesis.Load(genesis)));
-        OfflinePlan plan = (since ?? until) is not null ? new PartialHistoryPlan(genesis, file, archives, request!, export, since, until)
-            : request is { View: InspectedView.History } ? new HistoryPlan(genesis, file, archives, request, export)
+        OfflinePlan plan = (since ?? until) is not null ? new PartialRowHistoryPlan(genesis, file, archives, request!, export, since, until)
+            : request is { View: InspectedView.History } ? new RowHistoryPlan(genesis, file, archives, request, export)
             : export is null ? new InspectionPlan(genesis, file!, request!)
             : new ExportPlan(genesis, file!, request, export);
         plan = plan with { Progress = files.Progress, IgnoresChecksums = arguments.GetValue(_ignoreChecksums) };

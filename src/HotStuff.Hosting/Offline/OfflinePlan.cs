@@ -10,9 +10,9 @@ namespace HotStuff.Offline;
 [JsonDerivedType(typeof(DrillPlan), "drill")]
 [JsonDerivedType(typeof(ValueDrillPlan), "drill-with-values")]
 [JsonDerivedType(typeof(ExportPlan), "export")]
-[JsonDerivedType(typeof(HistoryPlan), "history")]
+[JsonDerivedType(typeof(RowHistoryPlan), "history")]
 [JsonDerivedType(typeof(InspectionPlan), "inspection")]
-[JsonDerivedType(typeof(PartialHistoryPlan), "history-with-since-or-until")]
+[JsonDerivedType(typeof(PartialRowHistoryPlan), "history-with-since-or-until")]
 internal abstract record OfflinePlan(string GenesisFile)
 {
     /// <summary>The environment variable that names the plan's file.</summary>

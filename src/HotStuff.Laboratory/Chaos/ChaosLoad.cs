@@ -23,7 +23,7 @@ internal sealed class ChaosLoad(Sessions sessions, ulong seed) : IAsyncDisposabl
 
     private readonly Lock _lock = new();
     private readonly List<(long Since, TaskCompletionSource<long> Answered)> _waiting = [];
-    private CommandHistory _history = new();
+    private OperationLog _history = new();
     private CounterBook[] _books = [];
     private SharedKeyWorker[] _workers = [];
     private Task _work = Task.CompletedTask;
@@ -43,7 +43,7 @@ internal sealed class ChaosLoad(Sessions sessions, ulong seed) : IAsyncDisposabl
     public long Unanswered => Interlocked.Read(ref _unanswered);
 
     /// <summary>The operations since the last <see cref="Begin"/>.</summary>
-    public IReadOnlyList<HistoryOperation> History => _history.Operations;
+    public IReadOnlyList<LoggedOperation> History => _history.Operations;
 
     public static ClientOptions Options(Genesis genesis) =>
         new() { Genesis = genesis, OverallTimeout = OverallTimeout, ResendAfter = ResendAfter };
@@ -53,7 +53,7 @@ internal sealed class ChaosLoad(Sessions sessions, ulong seed) : IAsyncDisposabl
     {
         _interval++;
         _isDraining = false;
-        _history = new CommandHistory();
+        _history = new OperationLog();
         _books = [.. Enumerable.Range(0, Counters).Select(i => new CounterBook($"chaos/{_interval}/counter-{i}"))];
         _workers =
         [

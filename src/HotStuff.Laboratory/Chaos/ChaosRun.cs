@@ -124,7 +124,7 @@ internal sealed class ChaosRun(
         var counters = await load.EndAsync(cancellationToken);
         cluster.RequireRunning(cluster.Genesis.Committee.Validators);
         var answers = await _observer.SettleAsync(SettleBound, cancellationToken);
-        var verdict = HistoryVerdict.Of(load.History);
+        var verdict = LinearizabilityVerdict.Of(load.History);
         foreach (var line in verdict.Lines())
             Terminal.Line(line);
         _checks++;

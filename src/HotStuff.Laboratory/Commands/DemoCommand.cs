@@ -75,7 +75,7 @@ internal sealed class DemoCommand : HostCommand
                 cluster.Directory, cluster.Genesis.Validators, cluster.Problem, slowdown * AnswerBound, cancellationToken);
 
         var requests = arguments.GetValue(_requests);
-        var history = arguments.GetValue(_check) ? new CommandHistory() : null;
+        var history = arguments.GetValue(_check) ? new OperationLog() : null;
         var options = new ClientOptions { Genesis = cluster.Genesis, OverallTimeout = slowdown * AnswerBound };
         options = options with { ResendAfter = slowdown * options.ResendAfter, ConnectTimeout = slowdown * options.ConnectTimeout };
         await using var sessions = await Sessions.ConnectAsync(arguments.GetValue(_clients), _ => options, cancellationToken);
@@ -101,7 +101,7 @@ internal sealed class DemoCommand : HostCommand
             // This includes a replica that returned as a liar: it lies only in its votes, and must have recovered its state.
             Consistent = observer.IsConsistent(after)
                 && after.Index().All(answer => answer.Item is not null || answer.Index == cluster.ByzantineReplica?.Index),
-            Verdict = history is null ? null : HistoryVerdict.Of(history.Operations),
+            Verdict = history is null ? null : LinearizabilityVerdict.Of(history.Operations),
         };
         if (details || report.Failure() is not null)
             ReportTable.Write(report);

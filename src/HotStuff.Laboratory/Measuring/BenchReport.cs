@@ -158,7 +158,7 @@ internal record BenchReport
     public IReadOnlyList<TimelineRow> Timeline { get; init; } = [];
 
     [JsonIgnore]
-    public HistoryVerdict? Verdict { get; init; }
+    public LinearizabilityVerdict? Verdict { get; init; }
 
     /// <summary>Further failures, one line each.</summary>
     [JsonIgnore]

@@ -38,7 +38,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
                 + $"files in {cluster.Directory.Root}");
         }
 
-        var history = spec.Check ? new CommandHistory() : null;
+        var history = spec.Check ? new OperationLog() : null;
         var owners = spec.Cluster.Owners ? new LocalOwners(cluster!.Directory) : null;
         var measured = owners is null ? spec.Load : spec.Load with
         {
@@ -55,7 +55,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
     }
 
     private async Task<BenchOutcome> MeasureAsync(
-        IReplicaCluster? cluster, Genesis genesis, ReplicaId[] members, ILoad load, OtherClients others, CommandHistory? history,
+        IReplicaCluster? cluster, Genesis genesis, ReplicaId[] members, ILoad load, OtherClients others, OperationLog? history,
         CancellationToken cancellation)
     {
         var observer = new ClusterObserver(genesis, spec.ByzantineReplica) { HasOthers = cluster is null };
@@ -87,7 +87,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
             : [];
         var report = Report(genesis, result, await beside, statuses, observer.IsConsistent(after)) with
         {
-            Verdict = history is null ? null : HistoryVerdict.Of(history.Operations),
+            Verdict = history is null ? null : LinearizabilityVerdict.Of(history.Operations),
             ChangedSettings =
             [
                 .. ChangedSetting.OfChain(genesis),

@@ -8,7 +8,7 @@ namespace HotStuff.Laboratory;
 
 /// <summary>The demo's load: many workers on few sessions, rate-limited so that a person can follow it.</summary>
 /// <remarks>With a history, operations are recorded and workers share keys.</remarks>
-internal sealed class DemoWorkload(Sessions sessions, int requests, CommandHistory? history)
+internal sealed class DemoWorkload(Sessions sessions, int requests, OperationLog? history)
 {
     // Slow enough to watch, and short enough to wait for.
     private const int SlowestPerSecond = 800;

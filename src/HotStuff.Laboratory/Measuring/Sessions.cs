@@ -27,7 +27,7 @@ internal sealed class Sessions : List<HotStuffClient>, IAsyncDisposable
     }
 
     /// <summary>Spreads consecutive workers over the sessions, so that the workers of a key use different ones.</summary>
-    public KeyValueClient ForWorker(int worker, CommandHistory? history) => new(this[worker % Count], history);
+    public KeyValueClient ForWorker(int worker, OperationLog? history) => new(this[worker % Count], history);
 
     public async ValueTask DisposeAsync()
     {
@@ -37,7 +37,7 @@ internal sealed class Sessions : List<HotStuffClient>, IAsyncDisposable
 }
 
 /// <summary>Sends single-key commands and optionally records them in a history.</summary>
-internal sealed class KeyValueClient(HotStuffClient client, CommandHistory? history)
+internal sealed class KeyValueClient(HotStuffClient client, OperationLog? history)
 {
     private static readonly long Epoch = Stopwatch.GetTimestamp();
 

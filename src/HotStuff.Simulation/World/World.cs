@@ -49,7 +49,7 @@ internal sealed class World
             HasFloodingClient = tactics.Contains(ClientTactic.Flood),
         };
         WorldSync.Attach(Cluster, plan);
-        History = new History(Invariants.IsCommitted);
+        ClientRecord = new ClientRecord(Invariants.IsCommitted);
         Cluster.Doing += CountViewChanges;
         Cluster.Executed += Reply;
         Cluster.Arrived += CountOvertaking;
@@ -74,7 +74,7 @@ internal sealed class World
     public Liveness Liveness { get; }
 
     /// <summary>The checker of client results.</summary>
-    public History History { get; }
+    public ClientRecord ClientRecord { get; }
 
     /// <summary>Whether more than f replicas are faulty, which voids all guarantees.</summary>
     internal bool IsOver { get; set; }
@@ -241,7 +241,7 @@ internal sealed class World
         Counters.Commands = Invariants.Commands;
         Counters.Views = Liveness.HighestView;
         Counters.Epochs = Cluster.Latest.Committee.Epoch.Number;
-        Counters.Acknowledged = History.Answers;
+        Counters.Acknowledged = ClientRecord.Answers;
         Counters.ModelSteps = Invariants.ModelSteps;
         Counters.BeyondModel = Invariants.IsBeyondModel ? 1 : 0;
         Counters.LongestSync = Liveness.SynchronizedAfter;

@@ -48,7 +48,7 @@ internal sealed class WorldClient
 
         _inFlight.Remove(sequence);
         _world.Tracer?.Client(_plan.Client, $"has its answer to {sequence}");
-        _world.History.Answered(Id, sequence, result, request.HighestAtSubmission);
+        _world.ClientRecord.Answered(Id, sequence, result, request.HighestAtSubmission);
         _world.Liveness.HasChanged = true;
         if (_inFlight.Count == 0 && !IsDone)
             ThinkThenSubmit();
@@ -84,7 +84,7 @@ internal sealed class WorldClient
             Submit(padding, padding > 0 ? gateway : gateway + i);
     }
 
-    /// <summary>Submits the next batch. It ends with an increment, whose result <see cref="History"/> checks.</summary>
+    /// <summary>Submits the next batch. It ends with an increment, whose result <see cref="ClientRecord"/> checks.</summary>
     private void Submit(int padding, int gateway)
     {
         ReadOnlyMemory<byte> increment = KeyValueCommand.Increment("count"u8, 1);
@@ -92,7 +92,7 @@ internal sealed class WorldClient
             _world.Cluster.Keys.Committee.Chain, _signer, _sequence + 1, new Height(long.MaxValue),
             padding > 0 ? [new byte[padding], increment] : [increment]);
         _sequence += batch.Count;
-        _inFlight.Add(batch.FirstSequence, new Request(_world.History.Given()));
+        _inFlight.Add(batch.FirstSequence, new Request(_world.ClientRecord.Given()));
         _world.Invariants.Gives(batch);
         _world.Liveness.Given(Id, _sequence);
         _world.Tracer?.Client(_plan.Client, $"gives {MessageLabels.Of(batch)}");

@@ -68,7 +68,7 @@ internal sealed class ClientTable
         _rules = SessionRules.Of(limits);
         _results = new ReplyWriter(limits, _rules);
         Access = access;
-        HistoryLedger = HistoryLedger.Under(limits);
+        CommandLedger = CommandLedger.Under(limits);
         AdoptAuthorities(height: -1);
     }
 
@@ -78,7 +78,7 @@ internal sealed class ClientTable
     internal ClientAccess? Access { get; }
 
     /// <summary>Null without a command quota.</summary>
-    internal HistoryLedger? HistoryLedger { get; set; }
+    internal CommandLedger? CommandLedger { get; set; }
 
     /// <summary>Is told the result of each command that runs.</summary>
     internal Inspector? Inspector { get; set; }
@@ -112,7 +112,7 @@ internal sealed class ClientTable
         while (limits.History != _limits.History && _sessions.Count > 0)
             EvictOne();
         _limits = limits;
-        HistoryLedger = HistoryLedger.Under(limits, HistoryLedger);
+        CommandLedger = CommandLedger.Under(limits, CommandLedger);
         AdoptAuthorities(height.Number);
         foreach (var revocation in limits.Revoked.All)
             Access?.Add(revocation);
@@ -495,7 +495,7 @@ internal sealed class ClientTable
         destination.Advance(writer.Length);
         Access?.Snapshot(destination);
         _shares?.Snapshot(destination);
-        HistoryLedger?.Snapshot(destination);
+        CommandLedger?.Snapshot(destination);
 
         foreach (var session in _byActivity)
         {
@@ -545,7 +545,7 @@ internal sealed class ClientTable
             || kept < 0
             || access?.TryRestore(ref reader) == false
             || table._shares?.TryRestore(ref reader) == false
-            || (table.HistoryLedger is { } empty && (table.HistoryLedger = empty.TryRead(ref reader)) is null))
+            || (table.CommandLedger is { } empty && (table.CommandLedger = empty.TryRead(ref reader)) is null))
         {
             return null;
         }

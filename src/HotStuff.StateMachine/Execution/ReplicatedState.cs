@@ -90,8 +90,8 @@ internal sealed partial class ReplicatedState
         UsersHaveMembers = UserNames.HaveMembers(LimitsIn(Epoch.Genesis)),
     };
 
-    /// <inheritdoc cref="ClientTable.HistoryLedger"/>
-    internal HistoryLedger? HistoryLedger => _clients.HistoryLedger;
+    /// <inheritdoc cref="ClientTable.CommandLedger"/>
+    internal CommandLedger? CommandLedger => _clients.CommandLedger;
 
     internal IEnumerable<Revocation> Revocations => _clients.Access?.Revocations ?? [];
 
@@ -176,12 +176,12 @@ internal sealed partial class ReplicatedState
         for (var i = 0; i < results.Length; i++)
         {
             var started = took is null ? 0 : Clock?.GetTimestamp() ?? 0;
-            var isNew = HistoryLedger is not null && !_clients.HasRun(block.Batches[i].Client, block.Batches[i].FirstSequence);
+            var isNew = CommandLedger is not null && !_clients.HasRun(block.Batches[i].Client, block.Batches[i].FirstSequence);
             // Share the remaining budget equally, so that one client's long reads cannot displace other clients' results.
             results[i] = _clients.Execute(block.Batches[i], _machine, context, room.SharedBy(results.Length - i));
             context = context with { Position = context.Position + block.Batches[i].Count };
             room = room.Without(_clients.LongBytes);
-            if (HistoryLedger is not null)
+            if (CommandLedger is not null)
                 _historyPayers.Add(isNew ? ChargeHistory(block, block.Batches[i]) : null);
             took?.Add(Clock?.GetElapsedTime(started) ?? TimeSpan.Zero);
         }
@@ -200,8 +200,8 @@ internal sealed partial class ReplicatedState
     {
         if (!_clients.HasRun(batch.Client, batch.FirstSequence) || OwnerOf(batch.Client) is not { } owner || block.Time is not { } time)
             return null;
-        var bytes = batch.Encoded.Length + (HistoryLedger.BlockOverhead / block.Batches.Count);
-        _clients.HistoryLedger = HistoryLedger?.Charge(owner, IsTick(batch) && HistoryLedger.HasFreeTick(owner, time) ? 0 : bytes, time);
+        var bytes = batch.Encoded.Length + (CommandLedger.BlockOverhead / block.Batches.Count);
+        _clients.CommandLedger = CommandLedger?.Charge(owner, IsTick(batch) && CommandLedger.HasFreeTick(owner, time) ? 0 : bytes, time);
         return owner;
     }
 

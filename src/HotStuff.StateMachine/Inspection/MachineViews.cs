@@ -61,7 +61,7 @@ internal class MachineViews(IStateMachine machine)
 
     public virtual Listing Changes(Paging paging) => throw Lacks("changes", "a TypedStateMachine");
 
-    /// <summary>The changes of some rows in one slice of the feed, whatever the limit. <see cref="HistoryPage"/> joins slices.</summary>
+    /// <summary>The changes of some rows in one slice of the feed, whatever the limit. <see cref="RowHistoryPage"/> joins slices.</summary>
     public virtual Listing History(RowSelection rows, Paging paging) => throw Lacks("changes", "a TypedStateMachine");
 
     /// <summary>Reports each later change of some rows while it is executed.</summary>

@@ -17,7 +17,7 @@ internal sealed class CatchUp : IDisposable
     private const int TimeoutsOfStall = 16;
 
     private readonly CatchUpSetup _setup;
-    private readonly PeerShares _peers;
+    private readonly PeerDebts _peers;
     private readonly Downloader _downloader;
     private readonly Offers _offers;
     private readonly CheckpointChoice _choice;
@@ -31,7 +31,7 @@ internal sealed class CatchUp : IDisposable
     public CatchUp(CatchUpSetup setup)
     {
         _setup = setup;
-        _peers = new PeerShares(setup.Self, setup.RequestTimeout);
+        _peers = new PeerDebts(setup.Self, setup.RequestTimeout);
         _downloader = new Downloader(setup, _peers, _effects.Add);
         _choice = new CheckpointChoice(setup);
         _offers = new Offers(setup, checkpoint => _choice.IsPaused(checkpoint, Now));

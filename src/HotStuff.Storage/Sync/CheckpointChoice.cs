@@ -17,22 +17,22 @@ internal sealed class CheckpointChoice(CatchUpSetup setup)
 {
     private const int MaxPauseFactor = 32;
 
-    private Dictionary<ReplicaId, History> _histories = [];
-    private (SnapshotAttempt Attempt, Dictionary<ReplicaId, History> Histories)? _completed;
+    private Dictionary<ReplicaId, Effort> _efforts = [];
+    private (SnapshotAttempt Attempt, Dictionary<ReplicaId, Effort> Efforts)? _completed;
     private int _abandoned;
 
     /// <summary>Null if there is no offer.</summary>
     public SnapshotAttempt? Choose(IReadOnlyList<Offer> offers, bool isForState, TimeSpan now)
     {
         var best = offers
-            .OrderBy(offer => _histories.GetValueOrDefault(offer.Peer).LastAbandoned)
+            .OrderBy(offer => _efforts.GetValueOrDefault(offer.Peer).LastAbandoned)
             .ThenByDescending(offer => offer.Statement.Height)
             .FirstOrDefault();
         return best is null ? null : new SnapshotAttempt(best.Claim, setup.LimitsIn(best.Statement.Epoch), isForState)
         {
             OfferedBy = [.. offers.Where(offer => offer.Statement == best.Statement).Select(offer => offer.Peer)],
             Begun = now,
-            LastsUntil = now + setup.RequestTimeout + _histories.GetValueOrDefault(best.Peer).Spent,
+            LastsUntil = now + setup.RequestTimeout + _efforts.GetValueOrDefault(best.Peer).Spent,
         };
     }
 
@@ -41,15 +41,15 @@ internal sealed class CheckpointChoice(CatchUpSetup setup)
         _abandoned++;
         foreach (var peer in attempt.OfferedBy)
         {
-            var history = _histories.GetValueOrDefault(peer);
-            _histories[peer] = history with { LastAbandoned = _abandoned, Spent = history.Spent + (now - attempt.Begun) };
+            var effort = _efforts.GetValueOrDefault(peer);
+            _efforts[peer] = effort with { LastAbandoned = _abandoned, Spent = effort.Spent + (now - attempt.Begun) };
         }
     }
 
     /// <summary>Counts a downloaded snapshot as a success, unless <see cref="Reject"/> follows.</summary>
     public void Complete(SnapshotAttempt attempt)
     {
-        _completed = (attempt, _histories);
+        _completed = (attempt, _efforts);
         Reset();
     }
 
@@ -60,28 +60,28 @@ internal sealed class CheckpointChoice(CatchUpSetup setup)
     /// </remarks>
     public void Reject(BlockId root, TimeSpan now)
     {
-        if (_completed is not var (attempt, histories) || attempt.Statement.Block != root)
+        if (_completed is not var (attempt, efforts) || attempt.Statement.Block != root)
             return;
-        (_histories, _completed) = (histories, null);
+        (_efforts, _completed) = (efforts, null);
         Abandon(attempt, now);
         var (earlier, cost) = (PauseOf(attempt.Statement)?.Rejections ?? 0, now - attempt.Begun + setup.RequestTimeout);
         var pause = new Pause(attempt.Claim, earlier + 1, now + new Backoff(cost, MaxPauseFactor * cost).At(earlier));
         foreach (var peer in attempt.OfferedBy)
-            _histories[peer] = _histories[peer] with { Pause = pause };
+            _efforts[peer] = _efforts[peer] with { Pause = pause };
     }
 
     /// <summary>Whether the checkpoint was rejected too recently for another attempt.</summary>
     public bool IsPaused(CheckpointStatement checkpoint, TimeSpan now) => now < PauseOf(checkpoint)?.Until;
 
-    public void Reset() => _histories = [];
+    public void Reset() => _efforts = [];
 
     // A rejection says nothing once the end of the checkpoint's epoch has become known.
-    private Pause? PauseOf(CheckpointStatement checkpoint) => _histories.Values
-        .Select(history => history.Pause)
+    private Pause? PauseOf(CheckpointStatement checkpoint) => _efforts.Values
+        .Select(effort => effort.Pause)
         .Where(pause => pause?.Rejected.Statement == checkpoint && !pause.Rejected.IsOutdatedBy(setup.History()))
         .MaxBy(pause => pause!.Until);
 
-    private readonly record struct History(int LastAbandoned, TimeSpan Spent, Pause? Pause);
+    private readonly record struct Effort(int LastAbandoned, TimeSpan Spent, Pause? Pause);
 
     private sealed record Pause(CheckpointClaim Rejected, int Rejections, TimeSpan Until);
 }

@@ -2,15 +2,15 @@ namespace HotStuff.Sync;
 
 /// <summary>The loop that runs every download: it chooses peers, fills the window of requests, and handles timeouts and failures.</summary>
 /// <remarks>
-/// A request is first <em>timely</em>, and takes a slot in the window. After <see cref="PeerShares.Timeout"/> it is <em>overdue</em>: its
-/// part is requested from another peer, and the slow peer gets no more requests. After <see cref="PeerShares.ExpiryOf"/> it is
+/// A request is first <em>timely</em>, and takes a slot in the window. After <see cref="PeerDebts.Timeout"/> it is <em>overdue</em>: its
+/// part is requested from another peer, and the slow peer gets no more requests. After <see cref="PeerDebts.ExpiryOf"/> it is
 /// <em>lost</em>. A late response is still used, because on a slow link all responses are late.
 /// <para>
 /// The response to a lost request may still be on its way, so its peer gets only <em>probes</em>, which have empty responses. A peer
 /// responds in order, so the response to a probe shows that nothing from before it is left in any queue.
 /// </para>
 /// </remarks>
-internal sealed class Downloader(CatchUpSetup setup, PeerShares peers, Action<SyncEffect> emit)
+internal sealed class Downloader(CatchUpSetup setup, PeerDebts peers, Action<SyncEffect> emit)
 {
     private const int MaxLossesWhileWaiting = 5;
     private const int MaxLostRequests = 256;

@@ -12,7 +12,7 @@ internal sealed class TickLoop(
     TypedClient client, Func<DateTimeOffset, bool> isDue, Func<Task<bool>> hasAbandonedCommands, Action<string> denied)
 {
     // Random pauses usually let one host submit first, so the others do not need to.
-    private const int MinPauseMs = StateMachine.HistoryLedger.TickPause;
+    private const int MinPauseMs = StateMachine.CommandLedger.TickPause;
     private const int MaxPauseMs = 300;
 
     // A tick that is in flight when its authority is replaced is denied, although the host has its next grant.

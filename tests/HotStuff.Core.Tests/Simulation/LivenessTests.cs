@@ -115,14 +115,14 @@ public class LivenessTests
     [Fact]
     public void AcknowledgedIsKept()
     {
-        Broken("AcknowledgedIsKept", () => new History((_, _) => false).Answered(Client, 1, Value(1), 0));
-        Broken("AcknowledgedIsKept", () => new History((_, _) => true).Answered(Client, 1, default, 0));
+        Broken("AcknowledgedIsKept", () => new ClientRecord((_, _) => false).Answered(Client, 1, Value(1), 0));
+        Broken("AcknowledgedIsKept", () => new ClientRecord((_, _) => true).Answered(Client, 1, default, 0));
     }
 
     [Fact]
     public void ExecutedOnce_catches_two_commands_with_the_same_increment_result()
     {
-        var history = new History((_, _) => true);
+        var history = new ClientRecord((_, _) => true);
         history.Answered(Client, 1, Value(1), history.Given());
 
         Broken("ExecutedOnce", () => history.Answered(new ClientId(2), 1, Value(1), history.Given()));
@@ -131,7 +131,7 @@ public class LivenessTests
     [Fact]
     public void Linearizable()
     {
-        var history = new History((_, _) => true);
+        var history = new ClientRecord((_, _) => true);
         var early = history.Given();
         history.Answered(Client, 1, Value(2), history.Given());
         var late = history.Given();

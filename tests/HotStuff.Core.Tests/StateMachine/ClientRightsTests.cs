@@ -273,8 +273,8 @@ public class ClientRightsTests
 
         Assert.Equal([0, 1, 2], Enumerable.Range(0, 8).Where(batch => state.HistoryPayerOf(batch) == grant.Owner));
         Assert.Equal(
-            first.Encoded.Length + denied.Encoded.Length + second.Encoded.Length + (3 * HistoryLedger.BlockOverhead / 8),
-            restored.HistoryLedger!.UsedBy(grant.Owner, Now));
+            first.Encoded.Length + denied.Encoded.Length + second.Encoded.Length + (3 * CommandLedger.BlockOverhead / 8),
+            restored.CommandLedger!.UsedBy(grant.Owner, Now));
         Assert.Equal(state.Digest(), restored.Digest());
     }
 

@@ -78,7 +78,7 @@ public sealed class ArchivedHistoryTests : IDisposable
         {
             var request = new ViewRequest(InspectedView.History, Limit: 1_000) { Rows = new("counts") { Key = "0" } };
             var file = backup is null ? null : Path.Combine(backups, backup);
-            var page = new PartialHistoryPlan(cluster.GenesisFile, file, [archive], request, ExportFile: null, since, until).Run(machine);
+            var page = new PartialRowHistoryPlan(cluster.GenesisFile, file, [archive], request, ExportFile: null, since, until).Run(machine);
             return JsonNode.Parse(page)!["items"]!.AsArray().Select(change => (int)change!["rows"]![0]!["row"]!);
         }
     }

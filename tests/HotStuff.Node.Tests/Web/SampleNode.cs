@@ -45,7 +45,7 @@ internal static class SampleNode
             Connected = Set(0, 2, 3),
             Heard = Set(0, 2, 3),
             Storage = new(100_000, [new("all", 81_000)]),
-            HistoryUsage = new(2_000_000, [new("all", 5_000)]),
+            CommandUsage = new(2_000_000, [new("all", 5_000)]),
             Responses = [new("all", "withId", Used: 700, Limit: 900)],
             Protocol = new ProtocolStatus(
                 new View(12),

@@ -73,11 +73,11 @@ public sealed class ReportTests
     [Fact]
     public void Whether_a_history_is_linearizable_is_null_unless_it_was_judged()
     {
-        var violation = new LinearizabilityViolation(new HistoryOperation(default, 0, 1, new byte[] { 1, 2 }, default), [], [], []);
-        var bad = Bench() with { Verdict = new HistoryVerdict(1, 1, TimeSpan.Zero, violation) };
+        var violation = new LinearizabilityViolation(new LoggedOperation(default, 0, 1, new byte[] { 1, 2 }, default), [], [], []);
+        var bad = Bench() with { Verdict = new LinearizabilityVerdict(1, 1, TimeSpan.Zero, violation) };
 
         Assert.Equal(JsonValueKind.Null, Linearizable(Bench()).ValueKind);
-        Assert.True(Linearizable(Bench() with { Verdict = new HistoryVerdict(1, 1, TimeSpan.Zero, null) }).GetBoolean());
+        Assert.True(Linearizable(Bench() with { Verdict = new LinearizabilityVerdict(1, 1, TimeSpan.Zero, null) }).GetBoolean());
         Assert.False(Linearizable(bad).GetBoolean());
         Assert.Contains("not linearizable", bad.Failure(), StringComparison.Ordinal);
 

@@ -263,7 +263,7 @@ public sealed class StoredDataTests : IAsyncLifetime
 
         Assert.Equal(["alpha", "beta"], (await house.GetOwnersAsync(bound.Token)).Select(owner => owner.Name));
         // The usage starts near 140,000 bytes. It falls by 291 per second, and each new block adds about 2,500.
-        var history = (await _nodes[0].ReportAsync(withDigest: false, bound.Token)).HistoryUsage!;
+        var history = (await _nodes[0].ReportAsync(withDigest: false, bound.Token)).CommandUsage!;
         Assert.InRange(Assert.Single(history.Members).Bytes, 120_000, 155_000);
 
         await AssertRowsChangesAndTimerAsync(chain, house, hasPositions: true);

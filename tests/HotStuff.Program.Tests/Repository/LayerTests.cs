@@ -17,19 +17,27 @@ public class LayerTests
         ["Crypto/Curves"] = (false, []),
         ["Crypto/Signatures"] = (false, ["Consensus", "Crypto/Curves"]),
         ["Crypto/Configuration"] = (false, ["Crypto/Signatures", "Runtime"]),
+        ["Crypto/Tls"] = (false, ["Crypto/Configuration"]),
         ["Crypto"] = (true, ["Crypto/Configuration"]),
         ["StateMachine"] = (true, ["Consensus"]),
         ["Storage"] = (false, ["Consensus", "Runtime"]),
         ["Storage/StateStore"] = (true, ["StateMachine", "Storage"]),
         ["Storage/Sync"] = (true, ["Crypto", "Storage/StateStore"]),
-        ["Client/Transport"] = (false, ["Crypto/Configuration"]),
-        ["Client/ClientProtocol"] = (true, ["Client/Transport", "Crypto", "StateMachine"]),
+        ["Client/ClientProtocol"] = (true, ["Crypto", "Crypto/Tls", "StateMachine"]),
         ["Client"] = (true, ["Client/ClientProtocol"]),
         ["Typed"] = (true, ["Client"]),
         ["Persistence"] = (false, ["Akka", "Client"]),
-        ["Cluster/Signer"] = (false, ["Client/Transport"]),
-        ["Cluster/Network"] = (true, ["Akka", "Client/Transport", "Crypto", "Storage"]),
-        ["Cluster"] = (true, ["Client", "Cluster/Network", "Cluster/Signer", "Storage/Sync"]),
+        ["Cluster/Signer"] = (false, ["Crypto/Tls"]),
+        ["Cluster/Network"] = (true, ["Akka", "Crypto", "Crypto/Tls", "Storage"]),
+        ["Cluster/Settings"] = (true, ["Client", "Cluster/Network", "Cluster/Signer", "Storage/Sync"]),
+        ["Cluster/Remoting"] = (true, ["Cluster/Settings"]),
+        ["Cluster/Counters"] = (true, ["Cluster/Remoting"]),
+        ["Cluster/Epochs"] = (true, ["Cluster/Counters"]),
+        ["Cluster/Actors"] = (true, ["Cluster/Epochs"]),
+        ["Cluster/State"] = (true, ["Cluster/Actors"]),
+        ["Cluster/Management"] = (true, ["Cluster/State"]),
+        ["Cluster/Monitoring"] = (true, ["Cluster/Management"]),
+        ["Cluster"] = (true, ["Cluster/Monitoring"]),
         ["Hosting/Offline"] = (true, ["Cluster"]),
         ["Hosting/Operator"] = (false, ["Cluster"]),
         ["Hosting/Web"] = (false, ["ASP.NET Core", "Cluster"]),
@@ -72,6 +80,11 @@ public class LayerTests
         Assert.Empty(unplaced);
         Assert.Equal(["Akka", "ASP.NET Core"], Layers.Keys.Where(layer => !Uses.Contains(layer)));
     }
+
+    [Fact]
+    public void Each_folder_of_Cluster_but_the_node_is_a_layer() => Assert.All(
+        CompiledCode.Files.Values.Select(file => file.Split('/')).Where(path => path is ["HotStuff.Cluster", not "Node", _, ..]),
+        path => Assert.Contains($"Cluster/{path[1]}", Layers.Keys));
 
     /// <summary>Seeded layers get their clock, randomness and threads from <c>HostRuntime</c>, so that a seed replays a node.</summary>
     [Fact]

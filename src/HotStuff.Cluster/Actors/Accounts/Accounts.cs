@@ -44,9 +44,9 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
     private double _blocksPerSecond;
 
     /// <summary>The number of validators, each of which is a gateway.</summary>
-    public int Gateways { get => History.Gateways; set => History.Gateways = value; }
+    public int Gateways { get => Commands.Gateways; set => Commands.Gateways = value; }
 
-    public HistoryBudget History { get; } = new(time);
+    public CommandBudget Commands { get; } = new(time);
 
     /// <summary>The sessions that this gateway knows. Only the gateway actor changes them.</summary>
     public ConcurrentDictionary<ClientId, Session> Sessions { get; } = [];
@@ -109,7 +109,7 @@ internal sealed class Accounts(TimeProvider time, int cores = 2)
     public bool TryAcceptIntoHistory(ReplicaId peer, CommandBatch batch)
     {
         var isNew = Sessions.TryGetValue(batch.Client, out var session) && batch.FirstSequence > Math.Max(session.Settled, session.Ordered);
-        return History.TryAccept(peer, isNew ? session.Payer.Owner : null, batch);
+        return Commands.TryAccept(peer, isNew ? session.Payer.Owner : null, batch);
     }
 
     /// <summary>Charges a request that orders no commands. Returns how long its connection must pause.</summary>

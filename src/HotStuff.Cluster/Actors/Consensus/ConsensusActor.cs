@@ -151,7 +151,7 @@ internal sealed class ConsensusActor : UntypedActor
         else if (happened.InEpoch is not { } epoch || epoch == _setup.Replica.Epoch)
             Process(happened);
         if (happened is ReplicaEvent.BlocksFetched)
-            sender!.Tell(SyncActor.ChunkTaken.Instance);
+            sender!.Tell(new ChunkTaken());
     }
 
     // The end of the snapshot's epoch may have become known since the fetch.

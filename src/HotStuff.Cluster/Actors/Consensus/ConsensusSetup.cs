@@ -69,7 +69,8 @@ internal sealed record ConsensusSetup
 
     public required Accounts Accounts { get; init; }
 
-    public Archiver? Archive { get; init; }
+    /// <summary>Tells the archive which certificate has caused a commit.</summary>
+    public Action<QuorumCertificate?>? NoteCommitCause { get; init; }
 
     public required NodeCounters Counters { get; init; }
 

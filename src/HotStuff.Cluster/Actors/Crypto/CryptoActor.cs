@@ -262,7 +262,7 @@ internal sealed class CryptoActor : UntypedActor
     private Outcome ForSnapshots<T>(Verification<T> verification, ReplicaId from)
         where T : class =>
         verification.Value is { } verified
-            ? new Outcome(_setup.Snapshots, new SnapshotActor.FromPeer(verified, new TrafficOwner(from)))
+            ? new Outcome(_setup.Snapshots, new CheckpointFromPeer(verified, new TrafficOwner(from)))
             : Outcome.Refused(verification.Reason ?? Refusal.Malformed);
 
     private void Deliver(Outcome outcome)

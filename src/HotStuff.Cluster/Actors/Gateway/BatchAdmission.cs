@@ -57,7 +57,7 @@ internal sealed class BatchAdmission
 
     public BatchQueue Queue { get; }
 
-    private HistoryBudget History => _setup.Accounts.History;
+    private CommandBudget Budget => _setup.Accounts.Commands;
 
     public void OnSubmitted(ClientConnection connection, CommandBatch batch, bool isRetry)
     {
@@ -87,7 +87,7 @@ internal sealed class BatchAdmission
         // Until the executor has reported the client's highest sequence number, any batch may be a duplicate.
         var mayBeDuplicate =
             isRetry || client.HighestExecuted is not { } highest || batch.FirstSequence <= highest || _committed.Contains(batch.Key);
-        if (mayBeDuplicate || (_setup.Limits.Authorities is not null && !client.MayWrite) || !History.TryAdmit(client.Owner, batch))
+        if (mayBeDuplicate || (_setup.Limits.Authorities is not null && !client.MayWrite) || !Budget.TryAdmit(client.Owner, batch))
             _lookUp(batch);
         else
             Queue.Add(held);
@@ -121,7 +121,7 @@ internal sealed class BatchAdmission
     }
 
     /// <summary>Charges the members for executed batches, and for results from the client table.</summary>
-    public void RecordExecution(ExecutorActor.Executed executed)
+    public void RecordExecution(BatchesExecuted executed)
     {
         var blocks = _setup.Height.Value.Number - _chargedHeight;
         _chargedHeight += blocks;
@@ -137,7 +137,7 @@ internal sealed class BatchAdmission
             }
 
             var bill = executed.Bills[index];
-            History.Settle(key, bill.HistoryPayer);
+            Budget.Settle(key, bill.HistoryPayer);
             _clients.NoteOrdered(key.Client, results.LastSequence);
             // Every replica has verified this gateway's batch in vain: nothing ran, or other commands with its numbers did.
             if (held is { AdmittedAt: not null } && results.Execution is { } execution
@@ -168,7 +168,7 @@ internal sealed class BatchAdmission
                 continue;
             RemovePending(answered);
             RecordLatency(answered);
-            if (answered.IsGrantUnknown && WasAllowed(answered.Batch, results) && !History.IsUsedUp(client.Owner))
+            if (answered.IsGrantUnknown && WasAllowed(answered.Batch, results) && !Budget.IsUsedUp(client.Owner))
                 _denials.Refund(answered.Address, answered.Batch.Encoded.Length);
             if (answered.Connection is { } connection && !recipients.Contains(connection))
                 recipients = [.. recipients, connection];
@@ -198,7 +198,7 @@ internal sealed class BatchAdmission
     public void Sweep()
     {
         var height = _setup.Height.Value;
-        History.Sweep();
+        Budget.Sweep();
         foreach (var client in _clients.All)
         {
             foreach (var held in client.Pending.Values)
@@ -255,7 +255,7 @@ internal sealed class BatchAdmission
     private bool AdmitWithinQuota(GatewayBatch held, RightsVerdict verdict)
     {
         var batch = held.Batch;
-        if (History.TryAdmit(verdict.Owner, batch))
+        if (Budget.TryAdmit(verdict.Owner, batch))
             return true;
         var isAboutRights = RightsReserve.Covers(batch);
         if (isAboutRights && verdict.Grant is { } grant && _reserve.TrySpend(grant, batch.Encoded.Length))
@@ -263,7 +263,7 @@ internal sealed class BatchAdmission
 
         RemovePending(held);
         // A client does not present its grant again after a denial, so that batch is only postponed.
-        if (History.IsUsedUp(verdict.Owner) && !isAboutRights)
+        if (Budget.IsUsedUp(verdict.Owner) && !isAboutRights)
             held.Connection?.RejectForRights(batch, verdict with { Outcome = RightsOutcome.Denied, Reason = QuotaUsedUp });
         else
             held.Connection?.TrySendRejected(batch, RejectReason.Overloaded, QuotaUsedUp, RetryAfter);

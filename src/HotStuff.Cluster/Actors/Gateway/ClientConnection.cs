@@ -126,7 +126,7 @@ internal sealed class ClientConnection
 
     internal bool TrySendResults(Replies replies) => _outbox.TrySendResults(replies);
 
-    internal bool TrySendAnswer(ExecutorActor.Answered answer) => _outbox.TrySendAnswer(answer);
+    internal bool TrySendAnswer(QueryAnswered answer) => _outbox.TrySendAnswer(answer);
 
     internal void RejectAsExpired(CommandBatch batch) => _outbox.RejectAsExpired(batch);
 

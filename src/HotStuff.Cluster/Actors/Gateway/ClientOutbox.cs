@@ -130,7 +130,7 @@ internal sealed class ClientOutbox(
         });
     }
 
-    public bool TrySendAnswer(ExecutorActor.Answered answer)
+    public bool TrySendAnswer(QueryAnswered answer)
     {
         credit.ReleaseQuery();
         var digest = answer.LatestDigest ?? ByteString.Empty;

@@ -41,7 +41,7 @@ internal sealed class ConnectedClients(GatewaySetup setup, Action<ClientId> adde
     /// <summary>Raises <see cref="Accounts.Session.Ordered"/>.</summary>
     public void NoteOrdered(ClientId id, long sequence)
     {
-        if (setup.Accounts.History.Ledger is not null && setup.Accounts.Sessions.TryGetValue(id, out var session))
+        if (setup.Accounts.Commands.Ledger is not null && setup.Accounts.Sessions.TryGetValue(id, out var session))
             setup.Accounts.Sessions[id] = session with { Ordered = Math.Max(session.Ordered, sequence) };
     }
 

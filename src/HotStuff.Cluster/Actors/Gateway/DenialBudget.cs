@@ -10,7 +10,7 @@ internal sealed class DenialBudget(TimeProvider time)
     public const int MaxBytesPerAddress = 128 * 1024;
 
     /// <summary>What a batch costs beyond its size: the blocks that commit it on an idle chain. It also bounds the table.</summary>
-    public const int BatchOverhead = StateMachine.HistoryLedger.BlockOverhead;
+    public const int BatchOverhead = StateMachine.CommandLedger.BlockOverhead;
 
     public static readonly TimeSpan Period = TimeSpan.FromHours(1);
 

@@ -32,8 +32,8 @@ internal sealed class GatewayActor : UntypedActor
     private GatewayActor(GatewaySetup setup)
     {
         _describeNode = setup.DescribeNode;
-        _clients = new ConnectedClients(setup, id => _executor.Tell(new ExecutorActor.HighestOf(id)));
-        _batches = new BatchAdmission(setup, _clients, batch => _executor.Tell(new ExecutorActor.LookUpResults(batch)));
+        _clients = new ConnectedClients(setup, id => _executor.Tell(new AskHighestSequence(id)));
+        _batches = new BatchAdmission(setup, _clients, batch => _executor.Tell(new LookUpResults(batch)));
         _results = new ResultSender(
             new(setup.Chain, setup.Limits.HistoryId), setup.Limits.Format, setup.Signer, setup.Epoch, setup.Traces);
         var self = Self;
@@ -74,7 +74,7 @@ internal sealed class GatewayActor : UntypedActor
             Ask(connection, id, query, atLeast, digest);
 
         void IClientHandler.ProofAsked(ClientConnection connection, long id, ReadOnlyMemory<byte> key, int checkpoints) =>
-            gateway.Tell(new ProofActor.Ask(connection, id, key, checkpoints));
+            gateway.Tell(new AskProofs(connection, id, key, checkpoints));
 
         void IClientHandler.StatusAsked(ClientConnection connection, long id, bool includeDigest, bool includeEvidence) =>
             gateway.Tell(new StatusAsked(new StatusInquiry(connection, id, includeDigest, includeEvidence)));
@@ -83,7 +83,7 @@ internal sealed class GatewayActor : UntypedActor
             gateway.Tell(new Disconnected(connection, connection.ClientId));
 
         private void Ask(ClientConnection connection, long id, ReadOnlyMemory<byte> query, Height atLeast, ByteString? latestDigest) =>
-            gateway.Tell(new ExecutorActor.Ask(connection, id, query)
+            gateway.Tell(new AskQuery(connection, id, query)
             {
                 Client = connection.ClientId,
                 AtLeast = atLeast,
@@ -128,10 +128,10 @@ internal sealed class GatewayActor : UntypedActor
             case Proposes next:
                 _results.NextProposer = next.IsSpreading ? null : next.Replica;
                 break;
-            case ExecutorActor.Executed executed:
+            case BatchesExecuted executed:
                 OnExecuted(executed);
                 break;
-            case ExecutorActor.NotExecuted notExecuted:
+            case NotExecuted notExecuted:
                 _batches.OnNotExecuted(notExecuted.Batch, notExecuted.Verdict);
                 break;
             case AcknowledgeResults request:
@@ -148,22 +148,22 @@ internal sealed class GatewayActor : UntypedActor
                 foreach (var batch in refused.Batches)
                     _batches.OnRefused(batch);
                 break;
-            case ExecutorActor.Highest highest:
+            case HighestSequence highest:
                 _clients.Find(highest.Client)?.HighestExecuted = highest.Sequence;
                 _clients.NoteOrdered(highest.Client, highest.Sequence);
                 _clients.SetOwner(highest.Client, highest.Owner);
                 break;
-            case ExecutorActor.Ask or Subscriber:
+            case AskQuery or Subscriber:
                 _executor.Tell(message);
                 break;
-            case ChangePusher.PageRead read:
+            case PageRead read:
                 read.Subscriber.Push(read.Page);
                 break;
-            case ExecutorActor.Answered answered:
+            case QueryAnswered answered:
                 ((ClientConnection)answered.Asker).TrySendAnswer(answered);
                 break;
-            case ProofActor.Ask asked:
-                _executor.Tell(new ExecutorActor.MayProve(((ClientConnection)asked.Asker).ClientId, asked, _proofs));
+            case AskProofs asked:
+                _executor.Tell(new MayProve(((ClientConnection)asked.Asker).ClientId, asked, _proofs));
                 break;
             case StatusAsked asked:
                 StatusSource.Tell(asked.Inquiry);
@@ -198,13 +198,13 @@ internal sealed class GatewayActor : UntypedActor
                 break;
         }
 
-        if (message is ExecutorActor.Executed or Effect.RefuseCommands or Sweep or CreditDue)
+        if (message is BatchesExecuted or Effect.RefuseCommands or Sweep or CreditDue)
             _batches.Queue.AdmitWaiting();
         if (_batches.Queue.AwaitsCredit && !_isCreditDue)
             _isCreditDue = _crediting.Change(CreditInterval, Timeout.InfiniteTimeSpan);
     }
 
-    private void OnExecuted(ExecutorActor.Executed executed)
+    private void OnExecuted(BatchesExecuted executed)
     {
         _batches.RecordExecution(executed);
         foreach (var ofClient in executed.Results.GroupBy(results => results.Client))

@@ -38,9 +38,6 @@ internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
         public SigningScope Scope => new(Chain, LimitsIn(Epoch).HistoryId);
     }
 
-    /// <summary>Requests proofs for a key. The reply is <see cref="ExecutorActor.Answered"/> with <see cref="KeyProofs"/>.</summary>
-    public sealed record Ask(object Asker, long Id, ReadOnlyMemory<byte> Key, int Checkpoints) : IClientTraffic;
-
     public static Props Props(Setup setup) => ActorProps.Of(() => new ProofActor(setup));
 
     protected override void PostStop() => _building?.Entries.Dispose();
@@ -49,9 +46,9 @@ internal sealed class ProofActor(ProofActor.Setup setup) : UntypedActor
     {
         switch (message)
         {
-            case Ask ask:
+            case AskProofs ask:
                 var proofs = Prove(ask.Key, ask.Checkpoints);
-                Sender.Tell(new ExecutorActor.Answered(ask.Asker, ask.Id, Height.Genesis, proofs.ToByteArray()));
+                Sender.Tell(new QueryAnswered(ask.Asker, ask.Id, Height.Genesis, proofs.ToByteArray()));
                 break;
             case ReadMore:
                 ReadEntries();

@@ -67,7 +67,7 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
 
     protected override void OnReceive(object message)
     {
-        switch ((message as FromPeer)?.Verified ?? message)
+        switch ((message as CheckpointFromPeer)?.Verified ?? message)
         {
             case Piece piece:
                 Sender.Tell(new PieceTaken(piece.Block.Id, StorePiece(piece)));
@@ -300,12 +300,6 @@ internal sealed class SnapshotActor : UntypedActor, IWithTimers
 
     /// <summary>Acknowledges a piece. <paramref name="IsOver"/> means that no more are wanted.</summary>
     internal sealed record PieceTaken(BlockId Block, bool IsOver);
-
-    /// <summary>A verified share or certificate, which counts against its sender's mailbox capacity.</summary>
-    internal sealed record FromPeer(object Verified, TrafficOwner? Owner) : IOwnedTraffic
-    {
-        public int Bytes => 0;
-    }
 
     private sealed record ResendShare;
 }

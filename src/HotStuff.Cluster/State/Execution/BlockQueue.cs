@@ -125,7 +125,7 @@ internal sealed class BlockQueue(ExecutorSetup setup, ResultBacklog backlog, Act
         setup.Publish();
         if (results.Count == 0)
             return;
-        setup.Gateway.Tell(new ExecutorActor.Executed(results) { Bills = bills });
+        setup.Gateway.Tell(new BatchesExecuted(results) { Bills = bills });
         backlog.Add(setup.Gateway, bytes);
     }
 }

@@ -124,7 +124,4 @@ internal sealed class ChangePusher(
 
     /// <summary>Tells the executor that a subscriber has credit for its next page.</summary>
     public sealed record Due(Subscriber Subscriber) : IClientTraffic;
-
-    /// <summary>Tells the gateway to push a page, or to decline if there is none.</summary>
-    public sealed record PageRead(Subscriber Subscriber, SignablePage? Page);
 }

@@ -130,10 +130,11 @@ internal sealed class ExecutorActor : UntypedActor, IWithTimers
             case LookUpResults lookup:
                 _queries.LookUp(lookup.Batch, Sender);
                 break;
-            case HighestOf highest:
-                Sender.Tell(new Highest(highest.Client, State.HighestExecuted(highest.Client)) { Owner = State.OwnerOf(highest.Client) });
+            case AskHighestSequence highest:
+                var client = highest.Client;
+                Sender.Tell(new HighestSequence(client, State.HighestExecuted(client)) { Owner = State.OwnerOf(client) });
                 break;
-            case Ask ask:
+            case AskQuery ask:
                 _queries.Ask(ask, Sender);
                 WatchQueries();
                 break;
@@ -153,7 +154,7 @@ internal sealed class ExecutorActor : UntypedActor, IWithTimers
                 WatchQueries();
                 break;
             case MayProve asked when State.WhyNotProve(asked.Client) is { } denial:
-                Sender.Tell(new Answered(asked.Request.Asker, asked.Request.Id, State.Height, Encoding.UTF8.GetBytes(denial))
+                Sender.Tell(new QueryAnswered(asked.Request.Asker, asked.Request.Id, State.Height, Encoding.UTF8.GetBytes(denial))
                 {
                     Outcome = QueryOutcome.Denied,
                 });
@@ -291,70 +292,6 @@ internal sealed class ExecutorActor : UntypedActor, IWithTimers
 
     /// <summary>A quorum has certified another state than this replica's.</summary>
     internal sealed record ReplaceState(CheckpointCertificate Certified);
-
-    /// <summary>Results of the commands of committed blocks, in order.</summary>
-    public sealed record Executed(IReadOnlyList<BatchResults> Results)
-    {
-        /// <summary>The cost of each batch; empty for cached results.</summary>
-        internal IReadOnlyList<Bill> Bills { get; init; } = [];
-    }
-
-    /// <summary>
-    /// Requests the cached results of a batch that may be a duplicate. The reply is <see cref="Executed"/> if all its commands ran, and
-    /// <see cref="NotExecuted"/> otherwise.
-    /// </summary>
-    internal sealed record LookUpResults(CommandBatch Batch) : IClientTraffic;
-
-    /// <summary>The client table has no results for this batch. The verdict is null on chains without authorities.</summary>
-    internal sealed record NotExecuted(BatchKey Batch, RightsVerdict? Verdict = null);
-
-    /// <summary>A query; the reply is <see cref="Answered"/>.</summary>
-    public sealed record Ask(object Asker, long Id, ReadOnlyMemory<byte> Query) : IClientTraffic
-    {
-        /// <summary>The minimum height of the queried state.</summary>
-        public Height AtLeast { get; init; }
-
-        /// <summary>The client session that sent the query.</summary>
-        public ClientId Client { get; init; }
-
-        /// <summary>
-        /// The credit with which the query may wait for <see cref="AtLeast"/>; null if it may not wait. After the wait the query is sent
-        /// back without this credit, and the sender asks again.
-        /// </summary>
-        internal WaitingQueries? Waiting { get; init; }
-
-        /// <summary>Names a linearizable query in its answer; null for other queries.</summary>
-        internal ByteString? LatestDigest { get; init; }
-
-        /// <summary>The query waits for the timers that are due by this time; null if it waits for none.</summary>
-        internal DateTimeOffset? ArrivedAt { get; init; }
-    }
-
-    /// <summary>Forwards a key proof request if the client is authorized, and denies it otherwise.</summary>
-    internal sealed record MayProve(ClientId Client, ProofActor.Ask Request, IActorRef Proofs) : IClientTraffic;
-
-    /// <summary>The answer to a query, from the state at that height.</summary>
-    public sealed record Answered(object Asker, long Id, Height Height, ReadOnlyMemory<byte> Result)
-    {
-        /// <summary>Whether the query was answered, and if not, why.</summary>
-        public QueryOutcome Outcome { get; init; }
-
-        /// <summary>Whether another query of the asker is ready to run, so that this answer may wait for that one.</summary>
-        internal bool IsFollowed { get; init; }
-
-        /// <inheritdoc cref="Ask.LatestDigest"/>
-        internal ByteString? LatestDigest { get; init; }
-    }
-
-    /// <summary>Requests a client's <see cref="Highest"/> executed sequence number.</summary>
-    public sealed record HighestOf(ClientId Client) : IClientTraffic;
-
-    /// <summary>A client's highest executed sequence number; 0 if the client is new or forgotten.</summary>
-    public sealed record Highest(ClientId Client, long Sequence)
-    {
-        /// <summary>The owner of the session's grant, if that is valid.</summary>
-        internal string? Owner { get; init; }
-    }
 
     private sealed record AskAgain;
 

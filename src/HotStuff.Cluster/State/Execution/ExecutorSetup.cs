@@ -24,7 +24,7 @@ internal sealed record ExecutorSetup
     public required ExecutedHeight Height { get; init; }
 
     /// <summary>Receives the members' usage of the command quota.</summary>
-    public required HistoryBudget HistoryBudget { get; init; }
+    public required CommandBudget CommandBudget { get; init; }
 
     /// <summary>Receives the checksum of each executed block.</summary>
     public required BlockChecksums Checksums { get; init; }
@@ -58,7 +58,7 @@ internal sealed record ExecutorSetup
     /// <summary>Tells other threads what they need to know of the current state.</summary>
     public void Publish()
     {
-        HistoryBudget.Ledger = State.HistoryLedger;
+        CommandBudget.Ledger = State.CommandLedger;
         Height.Value = State.Height;
     }
 

@@ -12,7 +12,7 @@ internal sealed class MemberQueries(QueryScheduler scheduler)
     // A member is listed while it has a turn or pauses.
     private readonly Dictionary<Payer, FairQueue<ClientConnection, Query>> _members = [];
 
-    public void Add(ClientConnection connection, ExecutorActor.Ask ask, IActorRef asker)
+    public void Add(ClientConnection connection, AskQuery ask, IActorRef asker)
     {
         var member = connection.Payer;
         if (!_members.TryGetValue(member, out var queue))
@@ -53,5 +53,5 @@ internal sealed class MemberQueries(QueryScheduler scheduler)
             Resume(member);
     }
 
-    private readonly record struct Query(ClientConnection Connection, ExecutorActor.Ask Ask, IActorRef Asker);
+    private readonly record struct Query(ClientConnection Connection, AskQuery Ask, IActorRef Asker);
 }

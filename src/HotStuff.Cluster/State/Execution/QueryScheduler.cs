@@ -41,10 +41,10 @@ internal sealed class QueryScheduler(
 
     public bool HasWaiting => _waiting.Count > 0;
 
-    public void Ask(ExecutorActor.Ask ask, IActorRef asker)
+    public void Ask(AskQuery ask, IActorRef asker)
     {
         // Ordering the read would be faster than waiting for a tick, but the reader's quota would pay for other members' timers.
-        if (state.HistoryLedger is not null && ask is { LatestDigest: not null, ArrivedAt: null })
+        if (state.CommandLedger is not null && ask is { LatestDigest: not null, ArrivedAt: null })
             ask = ask with { ArrivedAt = state.Now };
         if (CanAnswer(ask))
             MakeReady(ask, asker);
@@ -59,8 +59,8 @@ internal sealed class QueryScheduler(
     {
         var results = state.FindResults(batch);
         asker.Tell(results is null
-            ? new ExecutorActor.NotExecuted(batch.Key, state.CheckRights(batch))
-            : new ExecutorActor.Executed([results]));
+            ? new NotExecuted(batch.Key, state.CheckRights(batch))
+            : new BatchesExecuted([results]));
         backlog.Add(asker, results?.Encoded.Length ?? 0);
     });
 
@@ -114,13 +114,13 @@ internal sealed class QueryScheduler(
         });
     }
 
-    private static void Wake(ExecutorActor.Ask ask, IActorRef asker) =>
+    private static void Wake(AskQuery ask, IActorRef asker) =>
         ask.Waiting!.End(ask.Query.Length, () => asker.Tell(ask with { Waiting = null }, ActorRefs.NoSender));
 
-    private bool CanAnswer(ExecutorActor.Ask ask) =>
+    private bool CanAnswer(AskQuery ask) =>
         ask.AtLeast <= state.Height && !(ask.ArrivedAt is { } time && state.AwaitsTimer(ask.Query.Span, time));
 
-    private void MakeReady(ExecutorActor.Ask ask, IActorRef asker)
+    private void MakeReady(AskQuery ask, IActorRef asker)
     {
         if (ask.Asker is ClientConnection connection)
             Members.Add(connection, ask, asker);
@@ -128,9 +128,9 @@ internal sealed class QueryScheduler(
             Schedule(ask.Asker, () => Reply(ask, asker, Answer(ask), _ready.HasItemsOf(ask.Asker)));
     }
 
-    public (ReadOnlyMemory<byte> Result, QueryOutcome Outcome) Answer(ExecutorActor.Ask ask) => Answer(ask, state.GrantOf(ask.Client));
+    public (ReadOnlyMemory<byte> Result, QueryOutcome Outcome) Answer(AskQuery ask) => Answer(ask, state.GrantOf(ask.Client));
 
-    public (ReadOnlyMemory<byte> Result, QueryOutcome Outcome) Answer(ExecutorActor.Ask ask, ClientGrant? grant)
+    public (ReadOnlyMemory<byte> Result, QueryOutcome Outcome) Answer(AskQuery ask, ClientGrant? grant)
     {
         if (state.TryCheckGrant(ask.Query.Span) is { } verdict)
             return (verdict, QueryOutcome.Answered);
@@ -174,15 +174,15 @@ internal sealed class QueryScheduler(
     }
 
     /// <summary>Without an outcome, the answer tells it.</summary>
-    private void Count(ExecutorActor.Ask ask, long began, RequestOutcome? outcome)
+    private void Count(AskQuery ask, long began, RequestOutcome? outcome)
     {
         if (counters.Requests is { Labels: var labels } requests)
             requests.Add(labels.IndexOf(ask.Query.Span), outcome ?? labels.OutcomeOf(_answer.WrittenSpan), Time.GetElapsedTime(began));
     }
 
-    public void Reply(ExecutorActor.Ask ask, IActorRef asker, (ReadOnlyMemory<byte> Result, QueryOutcome Outcome) answer, bool isFollowed)
+    public void Reply(AskQuery ask, IActorRef asker, (ReadOnlyMemory<byte> Result, QueryOutcome Outcome) answer, bool isFollowed)
     {
-        asker.Tell(new ExecutorActor.Answered(ask.Asker, ask.Id, state.Height, answer.Result)
+        asker.Tell(new QueryAnswered(ask.Asker, ask.Id, state.Height, answer.Result)
         {
             Outcome = answer.Outcome,
             LatestDigest = ask.LatestDigest,
@@ -200,5 +200,8 @@ internal sealed class QueryScheduler(
         log.Warning(exception, "the state machine failed to answer a query; further failures are counted, and logged once a minute");
     }
 
-    private sealed record Waiting(ExecutorActor.Ask Ask, IActorRef Asker, long Since);
+    private sealed record Waiting(AskQuery Ask, IActorRef Asker, long Since);
 }
+
+/// <summary>Asks the executor for a turn, in which <paramref name="Run"/> answers a query of the node's own host.</summary>
+internal sealed record OwnQuery(ReadOnlyMemory<byte> Query, Action<ReplicatedState, QueryScheduler> Run);

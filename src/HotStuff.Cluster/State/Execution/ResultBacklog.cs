@@ -29,12 +29,3 @@ internal sealed class ResultBacklog
 
     public void Acknowledge(long bytes) => _bytes -= bytes;
 }
-
-/// <summary>
-/// Follows <paramref name="Bytes"/> bytes of results into the gateway's mailbox. By the time the gateway receives it, those results are
-/// handled, so it replies with <see cref="ResultsAcknowledged"/> at once.
-/// </summary>
-internal sealed record AcknowledgeResults(long Bytes);
-
-/// <summary>The gateway has handled another <paramref name="Bytes"/> bytes of results.</summary>
-internal sealed record ResultsAcknowledged(long Bytes);

@@ -99,9 +99,3 @@ internal sealed class ExecutorWatchActor(IActorRef executor, ExecutorSetup setup
 
     private sealed record Poll;
 }
-
-/// <summary>Why the executor has not answered an inquiry itself.</summary>
-/// <param name="For">For how long it is known to be busy.</param>
-/// <param name="Hung">The request, if a single one is the cause.</param>
-/// <param name="IsStarting">Whether it is still restoring its state.</param>
-internal sealed record BusyExecutor(TimeSpan For, NamedRequest? Hung, bool IsStarting);

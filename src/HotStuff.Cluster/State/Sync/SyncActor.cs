@@ -152,15 +152,4 @@ internal sealed class SyncActor : UntypedActor, IWithTimers
 
     /// <summary>Asks for a snapshot; answered with <see cref="ReplicaEvent.CheckpointFetched"/>, unless another fetch is running.</summary>
     internal sealed record FetchState(Height AtLeast = default);
-
-    /// <summary>The protocol has processed a chunk of blocks.</summary>
-    public sealed class ChunkTaken
-    {
-        /// <summary>The singleton.</summary>
-        public static readonly ChunkTaken Instance = new();
-
-        private ChunkTaken()
-        {
-        }
-    }
 }

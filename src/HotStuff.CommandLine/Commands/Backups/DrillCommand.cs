@@ -91,7 +91,7 @@ internal sealed class DrillCommand : FileCommand
             : $"{file} could approve the restore for {signer.Replica}.";
     }
 
-    private static IEnumerable<string> Verdict(ProvenHistory history, ChainStatus status)
+    private static IEnumerable<string> Verdict(RestorableChain history, ChainStatus status)
     {
         yield return status.WhyUnconfirmed is null
             ? $"The running chain is at height {status.Height.Number} in epoch {status.Configuration.Epoch.Number}."

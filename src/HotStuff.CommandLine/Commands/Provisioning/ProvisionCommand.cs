@@ -13,7 +13,7 @@ internal sealed class ProvisionCommand : HostCommand
         "--hosts", "Host names or addresses of the machines, one for each replica, separated by commas", "HOST,HOST");
 
     private readonly OwnReplicaOptions _own = new();
-    private readonly HistoryOptions _history = new();
+    private readonly VolumeOptions _history = new();
     private readonly Option<string?> _program = NewOption.OptionalText(
         "--program", "The absolute path of your own .NET program on the machine, which then runs instead of hotstuff node", "PATH");
 

@@ -13,7 +13,7 @@ internal sealed record ArchivedRecord(RecordKind Kind, ReadOnlyMemory<byte> Cont
 /// </summary>
 internal sealed class ArchiveReader(IEnumerable<string> archives, Genesis genesis, Height first)
 {
-    private readonly HistoryProofs _decoder = new(genesis);
+    private readonly ArchiveProofs _decoder = new(genesis);
     private readonly List<string> _directories = [.. archives.SelectMany(ArchiveFile.BranchesOf)];
 
     /// <summary>The height of the next block.</summary>

@@ -5,7 +5,7 @@ using HotStuff.Storage;
 namespace HotStuff.Offline;
 
 /// <summary>Receives the verified history, in order. A checkpoint comes some time after its block.</summary>
-internal interface IHistoryConsumer
+internal interface IArchiveConsumer
 {
     void Committed(Block block);
 
@@ -17,7 +17,7 @@ internal interface IHistoryConsumer
 /// A valid QC covers all earlier blocks through their hashes, so one signature is verified per window of blocks. The others are verified
 /// only to find the first altered block.
 /// </remarks>
-internal sealed class ArchiveVerifier(HistoryProofs proofs, Block start, IHistoryConsumer consumer)
+internal sealed class ArchiveVerifier(ArchiveProofs proofs, Block start, IArchiveConsumer consumer)
 {
     private const int WindowBlocks = 256;
     private const long WindowBytes = 4 * 1024 * 1024;
@@ -122,7 +122,7 @@ internal sealed class ArchiveVerifier(HistoryProofs proofs, Block start, IHistor
             _uncommitted.Clear();
         var parent = _uncommitted.LastOrDefault(Last);
         _uncommitted.Add(block);
-        return block.Parent == parent.Id && _uncommitted.Count <= HistoryProofs.CommitDepth;
+        return block.Parent == parent.Id && _uncommitted.Count <= ArchiveProofs.CommitDepth;
     }
 
     private bool TakeCommitProof(ReadOnlyMemory<byte> encoded)
@@ -130,7 +130,7 @@ internal sealed class ArchiveVerifier(HistoryProofs proofs, Block start, IHistor
         List<Block> branch = [Last, .. _uncommitted];
         _uncommitted.Clear();
         return proofs.VerifyCertificate(encoded) is { } certificate
-            && HistoryProofs.CommittedBy(certificate, branch, proofs.Epochs.Chain) is not null
+            && ArchiveProofs.CommittedBy(certificate, branch, proofs.Epochs.Chain) is not null
             && (_unproven.Count == 0 || Prove(Last.Height, Last.Id));
     }
 
@@ -141,7 +141,7 @@ internal sealed class ArchiveVerifier(HistoryProofs proofs, Block start, IHistor
         {
             var certificate = _unproven[count].Block.Justify;
             var branch = _unproven.Take(count).Select(entry => entry.Block);
-            if (HistoryProofs.CommittedBy(certificate, branch, proofs.Epochs.Chain) is not { } block)
+            if (ArchiveProofs.CommittedBy(certificate, branch, proofs.Epochs.Chain) is not { } block)
                 continue;
             if (!proofs.History.IsSigned(certificate))
                 throw FirstAltered() ?? NotCertified(_unproven[count - 1].Block, _unproven[count - 1].File);

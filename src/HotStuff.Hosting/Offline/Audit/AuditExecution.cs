@@ -7,7 +7,7 @@ using HotStuff.Storage;
 namespace HotStuff.Offline;
 
 /// <summary>Executes the blocks of an audit, and compares the state with each certified checkpoint.</summary>
-internal sealed class AuditExecution(OfflineState offline, IStateMachine machine) : IHistoryConsumer
+internal sealed class AuditExecution(OfflineState offline, IStateMachine machine) : IArchiveConsumer
 {
     private const int PieceBytes = 256 * 1024;
 

@@ -92,7 +92,7 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
     {
         start ??= Block.Genesis(genesis.ChainId);
         var tally = new Tally(execution);
-        var verifier = new ArchiveVerifier(new HistoryProofs(genesis, epochs), start, tally);
+        var verifier = new ArchiveVerifier(new ArchiveProofs(genesis, epochs), start, tally);
         var reader = new ArchiveReader(Archives, genesis, start.Height.Next);
         LearnEpochs(EpochChain.TrustedBy(genesis), reader, verifier, epochs);
         foreach (var record in reader.ReadAll())
@@ -129,7 +129,7 @@ internal sealed record AuditPlan(string GenesisFile, IReadOnlyList<string> Archi
         return report.ToString();
     }
 
-    private sealed class Tally(IHistoryConsumer? next) : IHistoryConsumer
+    private sealed class Tally(IArchiveConsumer? next) : IArchiveConsumer
     {
         private readonly List<(Epoch Epoch, Height Height)> _openings = [];
 

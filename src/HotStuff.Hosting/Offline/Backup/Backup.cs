@@ -8,7 +8,7 @@ namespace HotStuff.Offline;
 /// A backup file (docs/internals/state-storage.md). The constructor verifies the epochs, the certificates and the blocks. The state is
 /// verified while it is read. All failures are <see cref="StoreException"/>s.
 /// </summary>
-internal sealed class Backup : ProvenHistory
+internal sealed class Backup : RestorableChain
 {
     public const string FileType = "backup";
 
@@ -50,7 +50,7 @@ internal sealed class Backup : ProvenHistory
             file.Append(RecordKind.Handover, HandoverCodec.Encode(handover));
         if (checkpoint is not null)
         {
-            file.Append(RecordKind.Checkpoint, HistoryProofs.Encode(checkpoint));
+            file.Append(RecordKind.Checkpoint, ArchiveProofs.Encode(checkpoint));
             file.Append(RecordKind.Manifest, manifest!.Encoded.Span);
         }
 
@@ -66,7 +66,7 @@ internal sealed class Backup : ProvenHistory
         file.Append(RecordKind.Checksums, [.. number, .. page.Encoded]);
     }
 
-    public static void Write(ProvenHistory history, Stream destination, WorkProgress progress, int lostRevocations = 0)
+    public static void Write(RestorableChain history, Stream destination, WorkProgress progress, int lostRevocations = 0)
     {
         var file = new RecordFile(destination, "the backup", FileType);
         Begin(file, history.Epochs, history.Checkpoint, history.Snapshot?.Manifest, history.Certificate);

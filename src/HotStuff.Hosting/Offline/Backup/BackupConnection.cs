@@ -60,7 +60,7 @@ internal sealed class BackupConnection(ClientOptions options, EpochConfiguration
     }
 
     /// <summary>Adds the epochs that this node proves, and returns its status.</summary>
-    public async Task<NodeStatus> AskStatusAsync(HistoryProofs proofs, CancellationToken cancellation)
+    public async Task<NodeStatus> AskStatusAsync(ArchiveProofs proofs, CancellationToken cancellation)
     {
         NodeStatus? status = null;
         await ExchangeAsync(async timeout =>

@@ -9,7 +9,7 @@ internal sealed class BackupReader : IChecksumSource
 {
     private readonly RecordFile _file;
     private readonly string _name;
-    private readonly HistoryProofs _proofs;
+    private readonly ArchiveProofs _proofs;
     private readonly CheckpointClaim? _claim;
 
     // The offsets of the pages of checksums, by their numbers.
@@ -19,7 +19,7 @@ internal sealed class BackupReader : IChecksumSource
     public BackupReader(Stream stream, string name, Genesis genesis, WorkProgress progress)
     {
         _file = new RecordFile(stream, name, Backup.FileType) { LatestVersion = Backup.RevocationsVersion };
-        (_name, _proofs) = (name, new HistoryProofs(genesis));
+        (_name, _proofs) = (name, new ArchiveProofs(genesis));
         _file.CheckHeader(genesis.ChainId);
         _next = _file.Read(_file.Start);
         while (_next.Kind == RecordKind.Handover)

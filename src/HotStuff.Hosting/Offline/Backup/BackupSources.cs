@@ -55,7 +55,7 @@ internal sealed class BackupSources(IReadOnlyList<BackupConnection> replicas, Ti
     }
 
     /// <summary>Adds the epochs that the only source proves, and returns its status.</summary>
-    public async Task<NodeStatus> AskOnlySourceAsync(HistoryProofs proofs)
+    public async Task<NodeStatus> AskOnlySourceAsync(ArchiveProofs proofs)
     {
         try
         {

@@ -26,7 +26,7 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
     private readonly RecordFile _file = new(destination, "the backup", Backup.FileType);
-    private readonly HistoryProofs _proofs = new(options.Genesis);
+    private readonly ArchiveProofs _proofs = new(options.Genesis);
     private ChainStatus? _status;
 
     /// <summary>The only validator or observer to read from; null for all validators.</summary>
@@ -132,7 +132,7 @@ internal sealed class BackupWriter(ClientOptions options, BackupKey key, Stream 
     /// <summary>The offers that may be in the history, the highest first. Null stands for all blocks since genesis.</summary>
     private List<CheckpointCertificate?> Rank(List<(ReplicaId From, BackupReply Reply)> offers)
     {
-        var decoded = offers.ConvertAll(offer => (offer.From, Offered: HistoryProofs.DecodeCheckpoint(BytesOf(offer.Reply))));
+        var decoded = offers.ConvertAll(offer => (offer.From, Offered: ArchiveProofs.DecodeCheckpoint(BytesOf(offer.Reply))));
         return
         [
             .. decoded.Select(offer => offer.Offered).Where(offered => offered is null || IsUsable(offered.Value))

@@ -7,7 +7,7 @@ namespace HotStuff.Offline;
 /// <summary>Adds what is readable in an archive to a copy. Unlike an audit, it continues after damage, and reads all branches.</summary>
 internal sealed class ArchiveScan(ChainCopy copy, Genesis genesis, WorkProgress progress)
 {
-    private readonly HistoryProofs _decoder = new(genesis);
+    private readonly ArchiveProofs _decoder = new(genesis);
 
     // The commit proof after the last block. Later blocks make it redundant.
     private readonly List<(Block Block, Func<Block?> Reader)> _uncommitted = [];
@@ -76,7 +76,7 @@ internal sealed class ArchiveScan(ChainCopy copy, Genesis genesis, WorkProgress 
         // A node repeats the proof after a restart.
         if (_uncommitted.Exists(known => known.Block.Id == block.Id))
             return;
-        if (_uncommitted.Count == 2 * HistoryProofs.CommitDepth)
+        if (_uncommitted.Count == 2 * ArchiveProofs.CommitDepth)
             _uncommitted.RemoveAt(0);
         _uncommitted.Add((block, () => BlocksOf(file, offset, RecordKind.UncommittedBlock).FirstOrDefault()));
     }

@@ -6,8 +6,8 @@ using HotStuff.Storage;
 
 namespace HotStuff.Offline;
 
-/// <summary>Fills the empty stores of a replica from a <see cref="ProvenHistory"/> (docs/operate/restore.md).</summary>
-internal sealed class Restoration(ProvenHistory history)
+/// <summary>Fills the empty stores of a replica from a <see cref="RestorableChain"/> (docs/operate/restore.md).</summary>
+internal sealed class Restoration(RestorableChain history)
 {
     private const long CacheBytes = 8 * 1024 * 1024;
 

@@ -7,7 +7,7 @@ namespace HotStuff.Offline;
 internal static class RestoreChecks
 {
     /// <summary>A seeded replica learns from the others what it has signed, so they must still know that.</summary>
-    public static string? WhyNotRunning(ProvenHistory history, ChainStatus status) =>
+    public static string? WhyNotRunning(RestorableChain history, ChainStatus status) =>
         status.Epochs is { } epochs && history.WhyNotIn(epochs) is { } problem
             ? $"these copies cannot seed a replica: {problem}. Use a newer backup, or start the replica with an empty data directory"
         : CountIntact(history, status) is var intact && intact >= status.Configuration.Committee.Quorum
@@ -16,13 +16,13 @@ internal static class RestoreChecks
                 + "tell this one what it has signed: start the others. If all replicas have lost their data, use --lost-chain";
 
     /// <summary>A node follows the epochs in its genesis file, because its owner vouches for them.</summary>
-    public static string? WhyNotWith(Genesis genesis, ProvenHistory history) => genesis.Handovers.Length > history.Last.Epoch.Number
+    public static string? WhyNotWith(Genesis genesis, RestorableChain history) => genesis.Handovers.Length > history.Last.Epoch.Number
         ? $"the restored history ends in epoch {history.Last.Epoch.Number}, but the genesis file lists epoch {genesis.Handovers.Length}: "
             + "to give up the later epochs, use the original genesis file, for the nodes too"
         : null;
 
     /// <summary>One faulty replica or old disk must not be able to prevent the restore, so only f+1 reports count.</summary>
-    public static string? WhyNotLost(ProvenHistory history, ChainStatus status) =>
+    public static string? WhyNotLost(RestorableChain history, ChainStatus status) =>
         status.Replicas.Count(replica => replica?.Epoch == status.Configuration.Epoch) < status.Configuration.Committee.MinWitnesses ? null
         : status.Configuration.Epoch > history.Epochs.Latest.Epoch
             ? $"the chain has reached epoch {status.Configuration.Epoch.Number}, but the copies end in epoch "
@@ -34,7 +34,7 @@ internal static class RestoreChecks
         : null;
 
     /// <summary>A salvage is for a quorum's restores, which have all ended at its block.</summary>
-    public static string? WhyNotFor(IReadOnlyCollection<RestoreId> restores, ProvenHistory history)
+    public static string? WhyNotFor(IReadOnlyCollection<RestoreId> restores, RestorableChain history)
     {
         var (last, quorum) = (history.Last, history.Epochs.Latest.Committee.Quorum);
         return restores.Where(id => !id.EndsAt(history.Epochs, last.Id, last.Height, last.Time)).ToList() is [_, ..] others
@@ -52,7 +52,7 @@ internal static class RestoreChecks
         .Select(observer => observer.Replica.Replica)
         .Select(observer => $"warning: the observer {observer} is running, and reports later blocks: add --from {observer.Index}");
 
-    private static int CountIntact(ProvenHistory history, ChainStatus status) => status.Replicas.Count(replica =>
+    private static int CountIntact(RestorableChain history, ChainStatus status) => status.Replicas.Count(replica =>
         replica is { Floor: null, IsRemembering: false } && replica.Epoch >= history.Epochs.Latest.Epoch
         && replica.Committed >= history.Committed.Height);
 }

@@ -26,7 +26,7 @@ internal sealed class RestorePlan
         if (options.ToHeight > Descent.Top.Height)
             throw Failure($"the copies prove only height {Descent.Top.Height.Number}, and not height {options.ToHeight.Value.Number}");
         var checksums = new CombinedChecksums(copies, Descent.Runs, options.Trusted);
-        History = new ProvenHistory(Epochs.UpTo(Descent.Kept!.Epoch), Start.Snapshot, Descent.Kept.Certificate, Descent.Runs)
+        History = new RestorableChain(Epochs.UpTo(Descent.Kept!.Epoch), Start.Snapshot, Descent.Kept.Certificate, Descent.Runs)
         {
             Checksums = checksums,
         };
@@ -45,7 +45,7 @@ internal sealed class RestorePlan
     /// <summary>All epochs that are known to have begun. <see cref="History"/> may end in an earlier one.</summary>
     public EpochChain Epochs { get; }
 
-    public ProvenHistory History { get; }
+    public RestorableChain History { get; }
 
     public Descent Descent { get; }
 

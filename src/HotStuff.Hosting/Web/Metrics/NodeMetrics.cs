@@ -275,9 +275,9 @@ internal sealed class NodeMetrics : IDisposable
     {
         ReportGauge("hotstuff.storage_quota", "By", "The bytes that each member may store", report => report.Storage?.Quota);
         _meter.CreateObservableGauge(StorageUsed, () => Used(Report?.Storage), "By", "The part of its storage quota that a member uses");
-        ReportGauge("hotstuff.history_quota", "By", "The bytes that each member may order per hour", report => report.HistoryUsage?.Quota);
+        ReportGauge("hotstuff.history_quota", "By", "The bytes that each member may order per hour", report => report.CommandUsage?.Quota);
         _meter.CreateObservableGauge(
-            HistoryUsed, () => Used(Report?.HistoryUsage), "By", "The part of its command quota that a member uses");
+            HistoryUsed, () => Used(Report?.CommandUsage), "By", "The part of its command quota that a member uses");
 
         IEnumerable<Measurement<long>> Used(StateMachine.StorageUsage? usage)
         {

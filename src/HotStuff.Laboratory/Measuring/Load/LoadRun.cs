@@ -8,7 +8,7 @@ using HotStuff.Typed;
 namespace HotStuff.Laboratory;
 
 /// <summary>A load over several client sessions, all in this process.</summary>
-internal sealed class LoadRun(Sessions sessions, LoadSpec load, CommandHistory? history) : ILoad
+internal sealed class LoadRun(Sessions sessions, LoadSpec load, OperationLog? history) : ILoad
 {
     // The timeout of a command. It is longer than any view change that the pacemaker's back-off allows for one crashed leader.
     private static readonly TimeSpan OverallTimeout = TimeSpan.FromSeconds(60);
@@ -35,7 +35,7 @@ internal sealed class LoadRun(Sessions sessions, LoadSpec load, CommandHistory? 
 
     /// <summary>Connects this process's clients. With a history, they run and record a closed loop of mixed key-value commands.</summary>
     public static async Task<LoadRun> ConnectAsync(
-        Genesis genesis, LoadSpec load, CommandHistory? history, CancellationToken cancellationToken)
+        Genesis genesis, LoadSpec load, OperationLog? history, CancellationToken cancellationToken)
     {
         var sessions = await Sessions.ConnectAsync(
             load.Indexes.Count(),

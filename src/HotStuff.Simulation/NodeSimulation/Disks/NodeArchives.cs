@@ -44,7 +44,7 @@ internal sealed class NodeArchives(NodeWorld world) : IDisposable
         {
             // An archive has no uncommitted commands. If the proof of a commit includes some, it is complete only once they commit too.
             var height = world.Chain.Height;
-            if (height.Number <= needed + HistoryProofs.CommitDepth && honest.Exists(node => HasCommandsAbove(node, height)))
+            if (height.Number <= needed + ArchiveProofs.CommitDepth && honest.Exists(node => HasCommandsAbove(node, height)))
             {
                 await world.WaitAsync(judge, () => world.Chain.Height > height ? null : $"a commit that proves block {needed}");
                 await AuditAsync(judge, needed);

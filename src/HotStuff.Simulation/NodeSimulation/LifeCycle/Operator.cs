@@ -106,7 +106,7 @@ internal sealed class Operator
     });
 
     /// <summary>Drafts the salvage of these restores, and adds the approvals of all validators but the absent ones.</summary>
-    public VerifiedSalvage Salvage(ProvenHistory history, IEnumerable<RestoreId> restores, SimulatedNode?[] absent)
+    public VerifiedSalvage Salvage(RestorableChain history, IEnumerable<RestoreId> restores, SimulatedNode?[] absent)
     {
         var current = history.Epochs.Latest;
         var draft = NextEpoch.Draft(current, salvage: Consensus.Salvage.Of(history.Certificate, new(restores.Select(id => id.Nonce))));
@@ -117,7 +117,7 @@ internal sealed class Operator
     }
 
     /// <exception cref="ConfigurationProblemException">The draft is no valid salvage.</exception>
-    public VerifiedSalvage Approved(ProvenHistory history, NextEpoch draft, ReplicaId?[] absent) =>
+    public VerifiedSalvage Approved(RestorableChain history, NextEpoch draft, ReplicaId?[] absent) =>
         history.Epochs.Latest.Validators.Where(one => !absent.Contains(one.Replica)).Aggregate(
             VerifiedSalvage.Of(history.Epochs, history.Last, draft), (salvage, validator) => salvage.Approve(KeysOf(validator)));
 

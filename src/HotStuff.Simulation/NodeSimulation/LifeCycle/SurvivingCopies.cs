@@ -90,7 +90,7 @@ internal sealed class SurvivingCopies(NodeWorld world, SimulatedProcess process,
         return new Backup(Write(plan.History), "the combined backup", world.Genesis);
     }
 
-    private static MemoryStream Write(ProvenHistory history)
+    private static MemoryStream Write(RestorableChain history)
     {
         var file = new MemoryStream();
         Backup.Write(history, file, WorkProgress.None);

@@ -53,7 +53,7 @@ internal sealed class Takeover(NodeWorld world, SimulatedProcess process)
     });
 
     /// <summary>No replica votes on a salvage, so <c>restore --salvage</c> must reject each forgery that gets signed.</summary>
-    public void AttemptInSalvage(ProvenHistory history, NextEpoch wanted)
+    public void AttemptInSalvage(RestorableChain history, NextEpoch wanted)
     {
         var victim = history.Epochs.Latest.Limits.Owners.Named(Victim)!;
         using var own = world.Operator.NewKeys(victim.Replicas[0]);

@@ -11,7 +11,7 @@ internal sealed class KeyValueWorkload(NodeWorld world) : Workload(world)
 {
     private static readonly string[] Keys = ["key-a", "key-b", "key-c", "key-d", "key-e", "key-f"];
 
-    private readonly List<HistoryOperation> _history = [];
+    private readonly List<LoggedOperation> _history = [];
     private readonly List<Observation> _observed = [];
     private readonly List<KeyValueChange> _watched = [];
     private KeyValueWatch? _watch;
@@ -143,7 +143,7 @@ internal sealed class KeyValueWorkload(NodeWorld world) : Workload(world)
 
     private int Begin(byte[] command)
     {
-        _history.Add(new HistoryOperation(default, ++_clock, Returned: null, command, Result: default));
+        _history.Add(new LoggedOperation(default, ++_clock, Returned: null, command, Result: default));
         return _history.Count - 1;
     }
 
@@ -175,7 +175,7 @@ internal sealed class KeyValueWorkload(NodeWorld world) : Workload(world)
         var (query, invoked) = (KeyValueCommand.Get(Bytes(Keys[key])), ++_clock);
         if (await client.Raw.TryQueryLatestAsync(query) is not { } answer)
             return;
-        _history.Add(new HistoryOperation(default, invoked, ++_clock, query, answer.Result.ToArray()));
+        _history.Add(new LoggedOperation(default, invoked, ++_clock, query, answer.Result.ToArray()));
         _observed.Add(new Observation(Checks.Linearizable, key, ValueIn(answer.Result), answer.Height, IsExact: false));
         World.Count("reads without a block");
     }
@@ -193,7 +193,7 @@ internal sealed class KeyValueWorkload(NodeWorld world) : Workload(world)
                 World.Fail(Checks.Linearizable, $"the scan of {client.Name} returned {Text(entry.Key)}, which is outside its range");
             // Each entry counts as a read of its key, because a scan may run in the middle of a block.
             byte[] result = [(byte)KeyValueStatus.Value, .. entry.Value.Span];
-            _history.Add(new HistoryOperation(default, invoked, returned, KeyValueCommand.Get(entry.Key.Span), result));
+            _history.Add(new LoggedOperation(default, invoked, returned, KeyValueCommand.Get(entry.Key.Span), result));
         }
     }
 

@@ -14,7 +14,7 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
 {
     private const int Accounts = 3;
 
-    private readonly LedgerHistory _history = new(world);
+    private readonly LedgerOperations _history = new(world);
     private readonly List<(long Id, ICommand<Posting> Command)> _keyed = [];
     private readonly List<long> _reminders = [];
     private readonly List<Posting> _followed = [];
@@ -60,7 +60,7 @@ internal sealed class LedgerWorkload(NodeWorld world) : Workload(world)
     /// </summary>
     public override async Task FinishAsync(SimulatedProcess judge)
     {
-        while (LedgerHistory.PendingReminders(_postings = ReadPostings()).Any())
+        while (LedgerOperations.PendingReminders(_postings = ReadPostings()).Any())
             await judge.Delay(TimeSpan.FromMilliseconds(500));
     }
 

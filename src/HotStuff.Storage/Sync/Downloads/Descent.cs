@@ -64,7 +64,7 @@ internal sealed class Descent(CatchUpSetup setup, Effect.FetchBlocks wanted, Off
     /// <summary>
     /// Returns a download of the gap by height, at most once, if the gap is known, large, and within the block limit of a fetch.
     /// </summary>
-    public RangeDownload? TakeRanges(PeerShares peers)
+    public RangeDownload? TakeRanges(PeerDebts peers)
     {
         if (_hadRanges || _lowest is not { } lowest)
             return null;

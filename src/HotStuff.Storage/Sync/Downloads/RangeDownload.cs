@@ -12,11 +12,11 @@ internal sealed class RangeDownload : Download
     private const int Ranges = 8;
 
     private readonly CatchUpSetup _setup;
-    private readonly PeerShares _peers;
+    private readonly PeerDebts _peers;
     private readonly Action<IReadOnlyList<Block>> _keep;
     private readonly List<Range> _lowestFirst = [];
 
-    public RangeDownload(CatchUpSetup setup, Descent descent, Gap gap, PeerShares peers, Action<IReadOnlyList<Block>> keep)
+    public RangeDownload(CatchUpSetup setup, Descent descent, Gap gap, PeerDebts peers, Action<IReadOnlyList<Block>> keep)
     {
         _setup = setup;
         _peers = peers;

@@ -101,8 +101,8 @@ public class LinearizabilityTests
             var (sent, from, lasts, answer) = drawn;
             // The last number stands for no response.
             return answer == answers.Length
-                ? new HistoryOperation(default, from, null, sent, default)
-                : new HistoryOperation(default, from, from + lasts, sent, answers[answer]);
+                ? new LoggedOperation(default, from, null, sent, default)
+                : new LoggedOperation(default, from, from + lasts, sent, answers[answer]);
         });
 
         var verdicts = new int[2];
@@ -122,7 +122,7 @@ public class LinearizabilityTests
     public void One_wrong_answer_is_found_in_a_history_of_a_hundred_thousand_commands_on_one_key()
     {
         // Each command overlaps the three before it and the three after it.
-        var history = new List<HistoryOperation>();
+        var history = new List<LoggedOperation>();
         var state = Model.Initial;
         for (var i = 0; i < 100_000; i++)
         {
@@ -135,7 +135,7 @@ public class LinearizabilityTests
                 _ => KeyValueCommand.Increment(Key("k"), 1),
             };
             (state, var result) = Model.Apply(state, command);
-            history.Add(new HistoryOperation(new ClientId((UInt128)(i % 4)), (10 * i) - 19, (10 * i) + 20, command, result));
+            history.Add(new LoggedOperation(new ClientId((UInt128)(i % 4)), (10 * i) - 19, (10 * i) + 20, command, result));
         }
 
         Assert.True(LinearizabilityChecker.IsLinearizable(history, Model));
@@ -144,7 +144,7 @@ public class LinearizabilityTests
     }
 
     /// <summary>Whether a valid order exists, found by trying each operation that may come first.</summary>
-    private static bool HasOrder(IReadOnlyList<HistoryOperation> left, KeyState state)
+    private static bool HasOrder(IReadOnlyList<LoggedOperation> left, KeyState state)
     {
         if (left.All(operation => operation.Returned is null))
             return true;
@@ -190,7 +190,7 @@ public class LinearizabilityTests
     {
         Gen.Select(Gen.Int[1, 4], Gen.Int[1, 4], Gen.Bool).Array[1, 60].Sample(steps =>
         {
-            var history = new List<HistoryOperation>();
+            var history = new List<LoggedOperation>();
             var state = Model.Initial;
             for (var i = 0; i < steps.Length; i++)
             {
@@ -198,7 +198,7 @@ public class LinearizabilityTests
                 var (before, after, write) = steps[i];
                 var command = write ? KeyValueCommand.Increment(Key("k"), 1) : KeyValueCommand.Get(Key("k"));
                 (state, var result) = Model.Apply(state, command);
-                history.Add(new HistoryOperation(new ClientId((UInt128)i), (10 * i) - (9 * before), (10 * i) + (9 * after), command, result));
+                history.Add(new LoggedOperation(new ClientId((UInt128)i), (10 * i) - (9 * before), (10 * i) + (9 * after), command, result));
             }
 
             Assert.True(LinearizabilityChecker.IsLinearizable(history, Model));
@@ -213,13 +213,13 @@ public class LinearizabilityTests
         });
     }
 
-    private static bool Judge(params HistoryOperation[] history) =>
+    private static bool Judge(params LoggedOperation[] history) =>
         LinearizabilityChecker.FindViolation(history, Model, KeyModel.KeyOf) is null;
 
-    private static HistoryOperation Put(long from, long? to, string value, string key = "k") =>
+    private static LoggedOperation Put(long from, long? to, string value, string key = "k") =>
         new(default, from, to, KeyValueCommand.Put(Key(key), Key(value)), new byte[] { (byte)KeyValueStatus.Ok });
 
-    private static HistoryOperation Get(long from, long? to, string? value, string key = "k") =>
+    private static LoggedOperation Get(long from, long? to, string? value, string key = "k") =>
         new(
             default,
             from,
@@ -227,7 +227,7 @@ public class LinearizabilityTests
             KeyValueCommand.Get(Key(key)),
             value is null ? new[] { (byte)KeyValueStatus.NotFound } : [(byte)KeyValueStatus.Value, .. Key(value)]);
 
-    private static HistoryOperation Increment(long from, long? to, long sum) =>
+    private static LoggedOperation Increment(long from, long? to, long sum) =>
         new(
             default,
             from,

@@ -194,7 +194,7 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
         try
         {
             if (OnQuery(query) is var (height, result))
-                OnAnswer(() => connection.TrySendAnswer(new ExecutorActor.Answered(connection, id, height, result) { IsFollowed = IsFollowed(query) }));
+                OnAnswer(() => connection.TrySendAnswer(new QueryAnswered(connection, id, height, result) { IsFollowed = IsFollowed(query) }));
         }
         catch (UnauthorizedAccessException denial)
         {
@@ -210,7 +210,7 @@ internal sealed class FakeReplica(FakeCluster cluster, ReplicaSigner signer) : I
     {
         if (OnQuery(query) is not var (height, result))
             return;
-        OnAnswer(() => connection.TrySendAnswer(new ExecutorActor.Answered(connection, id, height, result)
+        OnAnswer(() => connection.TrySendAnswer(new QueryAnswered(connection, id, height, result)
         {
             Outcome = height >= atLeast ? QueryOutcome.Answered : QueryOutcome.Behind,
             LatestDigest = OnDigest(digest),

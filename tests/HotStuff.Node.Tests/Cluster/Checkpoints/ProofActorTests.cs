@@ -108,8 +108,8 @@ public sealed class ProofActorTests : ActorTests
 
     private KeyProofs Ask(IActorRef actor, int checkpoints = 1)
     {
-        actor.Tell(new ProofActor.Ask(this, 7, "height"u8.ToArray(), checkpoints), TestActor);
-        var answer = ExpectMsg<ExecutorActor.Answered>();
+        actor.Tell(new AskProofs(this, 7, "height"u8.ToArray(), checkpoints), TestActor);
+        var answer = ExpectMsg<QueryAnswered>();
         Assert.Equal((this, 7), (answer.Asker, answer.Id));
         return KeyProofs.Parser.ParseFrom(answer.Result.Span);
     }

@@ -148,7 +148,7 @@ public sealed class ChangePusherTests : ActorTests
             _queries.AnswerNext();
         }
 
-        return [.. ReceiveN(count).Cast<ChangePusher.PageRead>().Select(read => read.Page)];
+        return [.. ReceiveN(count).Cast<PageRead>().Select(read => read.Page)];
     }
 
     private sealed class ScopedFeed : IStateMachine, IChangeFeed

@@ -70,7 +70,7 @@ public sealed class ExecutorActorTests : ActorTests
         actor.Tell(new Effect.Commit([.. blocks]));
 
         // Blocks from the store come four at a time.
-        var sums = ReceiveN(keepsBlocks ? 50 : 1).SelectMany(executed => Sums((ExecutorActor.Executed)executed));
+        var sums = ReceiveN(keepsBlocks ? 50 : 1).SelectMany(executed => Sums((BatchesExecuted)executed));
         Assert.Equal(Enumerable.Range(1, 200).Select(sum => (long)sum), sums);
     }
 
@@ -83,7 +83,7 @@ public sealed class ExecutorActorTests : ActorTests
         _store.Prune(new Height(4));
         var actor = Start();
         actor.Tell(new Effect.Commit([_blocks[5]]));
-        Assert.Equal([6], Sums(ExpectMsg<ExecutorActor.Executed>()));
+        Assert.Equal([6], Sums(ExpectMsg<BatchesExecuted>()));
     }
 
     [Fact]
@@ -92,11 +92,11 @@ public sealed class ExecutorActorTests : ActorTests
         var snapshot = SnapshotAt(4);
         var actor = Start();
         actor.Tell(new Effect.Commit([_blocks[0]]));
-        Assert.Equal([1], Sums(ExpectMsg<ExecutorActor.Executed>()));
+        Assert.Equal([1], Sums(ExpectMsg<BatchesExecuted>()));
         _store.Snapshots.Write(snapshot.Manifest, new ReadOnlySequence<byte>(snapshot.Contents));
         actor.Tell(new Effect.Restart(_blocks[3]));
         actor.Tell(new Effect.Commit([_blocks[4]]));
-        Assert.Equal([5], Sums(ExpectMsg<ExecutorActor.Executed>()));
+        Assert.Equal([5], Sums(ExpectMsg<BatchesExecuted>()));
     }
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class ExecutorActorTests : ActorTests
         actor.Tell(new ReplicaEvent.CheckpointFetched(MessageVerifier.VerifyChain(_blocks[2].Id, [_blocks[2]])!.Value[0]));
         // The first block was executed from the store already.
         actor.Tell(new Effect.Commit([_blocks[4], _blocks[5]]));
-        Assert.Equal([6], Sums(ExpectMsg<ExecutorActor.Executed>()));
+        Assert.Equal([6], Sums(ExpectMsg<BatchesExecuted>()));
         Clock.Advance(StateRecovery.Repetition);
         sync.ExpectNoMsg(TimeSpan.Zero);
     }
@@ -159,9 +159,9 @@ public sealed class ExecutorActorTests : ActorTests
     {
         var actor = Start();
         actor.Tell(new Effect.Commit([_blocks[0], _blocks[1]]));
-        Assert.Equal([1, 2], Sums(ExpectMsg<ExecutorActor.Executed>()));
+        Assert.Equal([1, 2], Sums(ExpectMsg<BatchesExecuted>()));
         actor.Tell(new Effect.Commit([_blocks[2]]));
-        Assert.Equal([3], Sums(ExpectMsg<ExecutorActor.Executed>()));
+        Assert.Equal([3], Sums(ExpectMsg<BatchesExecuted>()));
     }
 
     [Fact]
@@ -171,7 +171,7 @@ public sealed class ExecutorActorTests : ActorTests
         var actor = Start();
         ExpectNoMsg(TimeSpan.Zero);
         actor.Tell(new Effect.Commit([_blocks[4]]));
-        Assert.Equal([5], Sums(ExpectMsg<ExecutorActor.Executed>()));
+        Assert.Equal([5], Sums(ExpectMsg<BatchesExecuted>()));
     }
 
     [Fact]
@@ -182,7 +182,7 @@ public sealed class ExecutorActorTests : ActorTests
         _store.Commit([_blocks[2], _blocks[3]]);
         var actor = ActorOfAsTestActorRef<ExecutorActor>(props);
         actor.Tell(new Effect.Commit([_blocks[2], _blocks[3]]));
-        Assert.Equal([3, 4], Sums(ExpectMsg<ExecutorActor.Executed>()));
+        Assert.Equal([3, 4], Sums(ExpectMsg<BatchesExecuted>()));
     }
 
     [Fact]
@@ -190,14 +190,14 @@ public sealed class ExecutorActorTests : ActorTests
     {
         var actor = Start();
         actor.Tell(new Effect.Commit([_blocks[0], _blocks[1]]));
-        ExpectMsg<ExecutorActor.Executed>();
+        ExpectMsg<BatchesExecuted>();
 
-        actor.Tell(new ExecutorActor.LookUpResults(_blocks[1].Batches[0]), TestActor);
-        Assert.Equal([2], Sums(ExpectMsg<ExecutorActor.Executed>()));
+        actor.Tell(new LookUpResults(_blocks[1].Batches[0]), TestActor);
+        Assert.Equal([2], Sums(ExpectMsg<BatchesExecuted>()));
 
         var fresh = Counting.Batch(7, 2, 2);
-        actor.Tell(new ExecutorActor.LookUpResults(fresh), TestActor);
-        Assert.Equal(fresh.Key, ExpectMsg<ExecutorActor.NotExecuted>().Batch);
+        actor.Tell(new LookUpResults(fresh), TestActor);
+        Assert.Equal(fresh.Key, ExpectMsg<NotExecuted>().Batch);
     }
 
     [Fact]
@@ -212,7 +212,7 @@ public sealed class ExecutorActorTests : ActorTests
         scheduler.AnswerNext();
         scheduler.AnswerNext();
 
-        Assert.Equal([TestValidators.IdOf(7), TestValidators.IdOf(8)], ReceiveN(2).Cast<ExecutorActor.NotExecuted>().Select(answer => answer.Batch.Client));
+        Assert.Equal([TestValidators.IdOf(7), TestValidators.IdOf(8)], ReceiveN(2).Cast<NotExecuted>().Select(answer => answer.Batch.Client));
     }
 
     [Fact]
@@ -229,12 +229,12 @@ public sealed class ExecutorActorTests : ActorTests
 
         Assert.Equal([1, 2], SettledAfter(new Effect.Commit([.. blocks[..2]])));
         Assert.Equal([6, 6, 7], SettledAfter(new Effect.Commit([.. blocks[2..]])));
-        Assert.Equal([7], SettledAfter(new ExecutorActor.LookUpResults(blocks[2].Batches[0])));
+        Assert.Equal([7], SettledAfter(new LookUpResults(blocks[2].Batches[0])));
 
         long[] SettledAfter(object message)
         {
             actor.Tell(message, TestActor);
-            return [.. ExpectMsg<ExecutorActor.Executed>().Results.Select(results => results.Settled.Number)];
+            return [.. ExpectMsg<BatchesExecuted>().Results.Select(results => results.Settled.Number)];
         }
     }
 
@@ -243,11 +243,11 @@ public sealed class ExecutorActorTests : ActorTests
     {
         var actor = Start();
         actor.Tell(new Effect.Commit([_blocks[0], _blocks[1]]));
-        ExpectMsg<ExecutorActor.Executed>();
-        actor.Tell(new ExecutorActor.HighestOf(TestValidators.IdOf(7)), TestActor);
-        Assert.Equal(2, ExpectMsg<ExecutorActor.Highest>().Sequence);
-        actor.Tell(new ExecutorActor.HighestOf(TestValidators.IdOf(8)), TestActor);
-        Assert.Equal(0, ExpectMsg<ExecutorActor.Highest>().Sequence);
+        ExpectMsg<BatchesExecuted>();
+        actor.Tell(new AskHighestSequence(TestValidators.IdOf(7)), TestActor);
+        Assert.Equal(2, ExpectMsg<HighestSequence>().Sequence);
+        actor.Tell(new AskHighestSequence(TestValidators.IdOf(8)), TestActor);
+        Assert.Equal(0, ExpectMsg<HighestSequence>().Sequence);
     }
 
     [Fact]
@@ -255,12 +255,12 @@ public sealed class ExecutorActorTests : ActorTests
     {
         var actor = Start();
         var get = KeyValueCommand.Get("n"u8);
-        actor.Tell(new ExecutorActor.Ask(this, 3, get), TestActor);
-        var before = ExpectMsg<ExecutorActor.Answered>();
+        actor.Tell(new AskQuery(this, 3, get), TestActor);
+        var before = ExpectMsg<QueryAnswered>();
         actor.Tell(new Effect.Commit([_blocks[0]]));
-        ExpectMsg<ExecutorActor.Executed>();
-        actor.Tell(new ExecutorActor.Ask(this, 4, get), TestActor);
-        var after = ExpectMsg<ExecutorActor.Answered>();
+        ExpectMsg<BatchesExecuted>();
+        actor.Tell(new AskQuery(this, 4, get), TestActor);
+        var after = ExpectMsg<QueryAnswered>();
         Assert.Equal((this, 3, Height.Genesis), (before.Asker, before.Id, before.Height));
         Assert.Equal((this, 4, new Height(1)), (after.Asker, after.Id, after.Height));
         Assert.False(before.Result.Span.SequenceEqual(after.Result.Span));
@@ -271,7 +271,7 @@ public sealed class ExecutorActorTests : ActorTests
     {
         var actor = Start();
         actor.Tell(new Effect.Commit([.. _blocks.Take(3)]));
-        ExpectMsg<ExecutorActor.Executed>();
+        ExpectMsg<BatchesExecuted>();
         actor.Tell(new StatusInquiry(this, 1, WithDigest: false), TestActor);
         var status = ExpectMsg<StatusInquiry>();
         Assert.Equal((new Height(3), 3L, 0L, null), (status.Executed, status.CommandsExecuted, status.DuplicatesSuppressed, status.Digest));
@@ -306,5 +306,5 @@ public sealed class ExecutorActorTests : ActorTests
     });
 
     /// <summary>The sums that the commands returned, each equal to its sequence number when every command ran once and in order.</summary>
-    private static IReadOnlyList<long> Sums(ExecutorActor.Executed executed) => Counting.Sums(executed.Results);
+    private static IReadOnlyList<long> Sums(BatchesExecuted executed) => Counting.Sums(executed.Results);
 }

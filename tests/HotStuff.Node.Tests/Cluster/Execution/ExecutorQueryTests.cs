@@ -30,16 +30,16 @@ public sealed class ExecutorQueryTests : ActorTests
         var actor = Start(machine);
         Watch(actor);
         var digest = isLinearizable ? ByteString.Empty : null;
-        actor.Tell(new ExecutorActor.Ask(this, 1, exhaustsMemory ? Huge : Bad) { LatestDigest = digest }, TestActor);
-        var failed = ExpectMsg<ExecutorActor.Answered>();
+        actor.Tell(new AskQuery(this, 1, exhaustsMemory ? Huge : Bad) { LatestDigest = digest }, TestActor);
+        var failed = ExpectMsg<QueryAnswered>();
         Assert.Equal((1, QueryOutcome.Failed, 0), (failed.Id, failed.Outcome, failed.Result.Length));
         Assert.Equal(1, _counters.QueriesFailed);
 
-        actor.Tell(new ExecutorActor.Ask(this, 2, KeyValueCommand.Get("n"u8)), TestActor);
-        Assert.Equal(QueryOutcome.Answered, ExpectMsg<ExecutorActor.Answered>().Outcome);
+        actor.Tell(new AskQuery(this, 2, KeyValueCommand.Get("n"u8)), TestActor);
+        Assert.Equal(QueryOutcome.Answered, ExpectMsg<QueryAnswered>().Outcome);
         Assert.InRange(machine.BufferBytes, 1, HugeBytes - 1);
         actor.Tell(new Effect.Commit([_blocks[0]]));
-        ExpectMsg<ExecutorActor.Executed>();
+        ExpectMsg<BatchesExecuted>();
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class ExecutorQueryTests : ActorTests
         Assert.IsType<OutOfMemoryException>(ExpectMsg<Status.Failure>().Cause);
 
         actor.Tell(new Effect.Commit([_blocks[0]]));
-        ExpectMsg<ExecutorActor.Executed>();
+        ExpectMsg<BatchesExecuted>();
     }
 
     [Fact]
@@ -59,12 +59,12 @@ public sealed class ExecutorQueryTests : ActorTests
         var actor = Start();
         actor.Tell(QueryAt(2), TestActor);
         actor.Tell(new Effect.Commit([_blocks[0]]));
-        ExpectMsg<ExecutorActor.Executed>();
+        ExpectMsg<BatchesExecuted>();
         ExpectNoMsg(TimeSpan.Zero);
         actor.Tell(new Effect.Commit([_blocks[1]]));
-        ExpectMsg<ExecutorActor.Executed>();
-        actor.Tell(ExpectMsg<ExecutorActor.Ask>(), TestActor);
-        var answered = ExpectMsg<ExecutorActor.Answered>();
+        ExpectMsg<BatchesExecuted>();
+        actor.Tell(ExpectMsg<AskQuery>(), TestActor);
+        var answered = ExpectMsg<QueryAnswered>();
         Assert.Equal((QueryOutcome.Answered, new Height(2)), (answered.Outcome, answered.Height));
     }
 
@@ -79,7 +79,7 @@ public sealed class ExecutorQueryTests : ActorTests
         foreach (var isFollowed in new[] { true, false, false })
         {
             queries.AnswerNext();
-            Assert.Equal(isFollowed, ExpectMsg<ExecutorActor.Answered>().IsFollowed);
+            Assert.Equal(isFollowed, ExpectMsg<QueryAnswered>().IsFollowed);
         }
     }
 
@@ -90,8 +90,8 @@ public sealed class ExecutorQueryTests : ActorTests
         actor.Tell(QueryAt(1), TestActor);
         _time.Advance(QueryScheduler.MaxWait);
         Clock.Advance(QueryScheduler.MaxWait);
-        actor.Tell(ExpectMsg<ExecutorActor.Ask>(), TestActor);
-        Assert.Equal(QueryOutcome.Behind, ExpectMsg<ExecutorActor.Answered>().Outcome);
+        actor.Tell(ExpectMsg<AskQuery>(), TestActor);
+        Assert.Equal(QueryOutcome.Behind, ExpectMsg<QueryAnswered>().Outcome);
     }
 
     [Fact]
@@ -99,7 +99,7 @@ public sealed class ExecutorQueryTests : ActorTests
     {
         var actor = Start();
         actor.Tell(QueryAt(long.MaxValue), TestActor);
-        Assert.Equal(QueryOutcome.Behind, ExpectMsg<ExecutorActor.Answered>().Outcome);
+        Assert.Equal(QueryOutcome.Behind, ExpectMsg<QueryAnswered>().Outcome);
     }
 
     [Fact]
@@ -109,8 +109,8 @@ public sealed class ExecutorQueryTests : ActorTests
         var queries = new QueryScheduler(new ReplicatedState(new Fragile(), TestValidators.Limits), Sys.Log, _counters, new ResultBacklog(), () =>
             runs++);
         for (var id = 1; id <= 100; id++)
-            queries.Ask(new ExecutorActor.Ask("many", id, KeyValueCommand.Get("n"u8)), TestActor);
-        queries.Ask(new ExecutorActor.Ask("one", 1, KeyValueCommand.Get("n"u8)), TestActor);
+            queries.Ask(new AskQuery("many", id, KeyValueCommand.Get("n"u8)), TestActor);
+        queries.Ask(new AskQuery("one", 1, KeyValueCommand.Get("n"u8)), TestActor);
 
         // Queries are answered only in executor runs that the scheduler has requested, one query per run.
         ExpectNoMsg(TimeSpan.Zero);
@@ -118,8 +118,8 @@ public sealed class ExecutorQueryTests : ActorTests
         queries.AnswerNext();
         queries.AnswerNext();
         Assert.Equal(3, runs);
-        Assert.Equal("many", ExpectMsg<ExecutorActor.Answered>().Asker);
-        Assert.Equal("one", ExpectMsg<ExecutorActor.Answered>().Asker);
+        Assert.Equal("many", ExpectMsg<QueryAnswered>().Asker);
+        Assert.Equal("one", ExpectMsg<QueryAnswered>().Asker);
         ExpectNoMsg(TimeSpan.Zero);
     }
 
@@ -130,7 +130,7 @@ public sealed class ExecutorQueryTests : ActorTests
         var (runs, backlog) = (0, new ResultBacklog());
         var queries = new QueryScheduler(new ReplicatedState(new Fragile(), TestValidators.Limits), Sys.Log, _counters, backlog, () => runs++);
         backlog.Add(ActorRefs.Nobody, Many);
-        queries.Ask(new ExecutorActor.Ask(this, 1, KeyValueCommand.Get("n"u8)), TestActor);
+        queries.Ask(new AskQuery(this, 1, KeyValueCommand.Get("n"u8)), TestActor);
         Assert.Equal(0, runs);
 
         backlog.Acknowledge(Many);
@@ -163,7 +163,7 @@ public sealed class ExecutorQueryTests : ActorTests
         actor.Tell(new StatusInquiry(this, 0, WithDigest: true), TestActor);
         var before = ExpectMsg<StatusInquiry>().Digest;
         actor.Tell(new Effect.Commit([_blocks[0]]));
-        ExpectMsg<ExecutorActor.Executed>();
+        ExpectMsg<BatchesExecuted>();
 
         for (var id = 1; id <= 3; id++)
             actor.Tell(new StatusInquiry(this, id, WithDigest: true), TestActor);
@@ -196,12 +196,12 @@ public sealed class ExecutorQueryTests : ActorTests
         return Setups.Executor(genesis, state, new MemoryStore(genesis.ChainId)) with { Gateway = TestActor, Counters = _counters, Time = _time };
     }
 
-    private ExecutorActor.Ask QueryAt(long height)
+    private AskQuery QueryAt(long height)
     {
         var unlimited = new SharedCredit(int.MaxValue);
         var reading = new ReadingCredit(() => 100, () => 1, 100, () => 0, unlimited, IPAddress.Loopback);
         reading.TakeQuery();
-        return new ExecutorActor.Ask(this, 1, KeyValueCommand.Get("n"u8))
+        return new AskQuery(this, 1, KeyValueCommand.Get("n"u8))
         {
             AtLeast = new Height(height),
             Waiting = new WaitingQueries(reading, unlimited, IPAddress.Loopback),

@@ -18,14 +18,14 @@ public sealed class FreeTickTests
         Assert.True(UsedAfter(0, RightsCommand.UseGrant(default, session.Client, grant, bytes => key.Sign(bytes))) > 0);
 
         Assert.Equal((0, 0), (UsedAfter(60_000, Envelope.Tick), UsedAfter(50, Envelope.Tick)));
-        Assert.True(UsedAfter(49, Envelope.Tick) > HistoryLedger.BlockOverhead);
+        Assert.True(UsedAfter(49, Envelope.Tick) > CommandLedger.BlockOverhead);
 
         long UsedAfter(int milliseconds, byte[] command)
         {
             (now, var height) = (now.AddMilliseconds(milliseconds), state.Height.Next);
             var batch = CommandBatch.Create(default, session, height.Number, new Height(100), [command]);
             state.Execute(Block.Create(default, Epoch.Genesis, new View(height.Number), height, now, default, Block.GenesisCertificate(default), [batch], [], true));
-            return state.HistoryLedger!.UsedBy($"{key}", now);
+            return state.CommandLedger!.UsedBy($"{key}", now);
         }
     }
 

@@ -113,14 +113,14 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     {
         var client = await ConnectAsync(1);
         await client.SendAsync(Batch(1, 1));
-        _gateway.Tell(new ExecutorActor.Executed([ResultOf(Ordered())]) { Bills = [new Bill(0, Execution: 1)] });
+        _gateway.Tell(new BatchesExecuted([ResultOf(Ordered())]) { Bills = [new Bill(0, Execution: 1)] });
         await RepliesAsync(client);
 
         await client.SendAsync(Batch(1, 2));
         Assert.Equal(2, Ordered().FirstSequence);
         await client.SendAsync(Batch(1, 3));
         await client.SendAsync(FrameType.QueryRequest, new QueryRequest());
-        _executor.ExpectMsg<ExecutorActor.Ask>();
+        _executor.ExpectMsg<AskQuery>();
         _consensus.ExpectNoMsg(TimeSpan.Zero);
 
         Execute(Batch(1, 2));
@@ -152,7 +152,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         Ordered();
         _time.Advance(TimeSpan.FromSeconds(29));
         await client.SendAsync(Batch(1, 1, count: 3));
-        _executor.ExpectMsg<ExecutorActor.LookUpResults>();
+        _executor.ExpectMsg<LookUpResults>();
 
         _time.Advance(TimeSpan.FromSeconds(1));
 
@@ -185,7 +185,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     public async Task A_batch_that_was_committed_without_running_holds_no_room_when_it_comes_again()
     {
         var refused = Batch(1, 100_000, count: 3);
-        _gateway.Tell(new ExecutorActor.Executed([ResultOf(refused)]) { Bills = [default] });
+        _gateway.Tell(new BatchesExecuted([ResultOf(refused)]) { Bills = [default] });
         var client = await ConnectAsync(1);
         await client.SendAsync(refused);
         AnswerNotExecuted();
@@ -200,7 +200,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     {
         var client = await ConnectAsync(1);
         await RetryAsync(client, Batch(1, 1));
-        _executor.Reply(new ExecutorActor.Executed([ResultOf(_executor.ExpectMsg<ExecutorActor.LookUpResults>().Batch)]));
+        _executor.Reply(new BatchesExecuted([ResultOf(_executor.ExpectMsg<LookUpResults>().Batch)]));
         Assert.Equal([1], await RepliesAsync(client));
 
         await RetryAsync(client, Batch(1, 2));
@@ -280,13 +280,13 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     {
         var client = await ConnectAsync(1, highest: 10);
         await client.SendAsync(Batch(1, 9));
-        var lookup = _executor.ExpectMsg<ExecutorActor.LookUpResults>();
-        _executor.Reply(new ExecutorActor.Executed([ResultOf(lookup.Batch)]));
+        var lookup = _executor.ExpectMsg<LookUpResults>();
+        _executor.Reply(new BatchesExecuted([ResultOf(lookup.Batch)]));
         Assert.Equal([9], await RepliesAsync(client));
         _consensus.ExpectNoMsg(TimeSpan.Zero);
 
         await client.SendAsync(Batch(1, 10));
-        _executor.ExpectMsg<ExecutorActor.LookUpResults>(message => Assert.Equal(10, message.Batch.FirstSequence));
+        _executor.ExpectMsg<LookUpResults>(message => Assert.Equal(10, message.Batch.FirstSequence));
         await client.SendAsync(Batch(1, 11));
         Assert.Equal(11, Ordered().FirstSequence);
     }
@@ -296,7 +296,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     {
         var client = await RawClient.OpenAsync(_listener, new ReplicaId(0), Genesis.ChainId, TestValidators.Session(1));
         _clients.Add(client);
-        _executor.ExpectMsg<ExecutorActor.HighestOf>();
+        _executor.ExpectMsg<AskHighestSequence>();
         await client.SendAsync(Batch(1, 7));
         AnswerNotExecuted();
         Assert.Equal(7, Ordered().FirstSequence);
@@ -307,7 +307,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     {
         await UseUnsignedChainAsync();
         using var client = await RawClient.GreetAsync(_listener, Genesis.ChainId, id: 1);
-        _executor.ExpectMsg<ExecutorActor.HighestOf>();
+        _executor.ExpectMsg<AskHighestSequence>();
 
         await client.SendAsync(client.Batch(7, [1]));
         AnswerNotExecuted();
@@ -330,7 +330,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         // A full mailbox may have dropped the first copy.
         AnswerNotExecuted();
         Assert.Equal(Batch(1, 1, count: 3).Encoded.Length, Ordered().Encoded.Length);
-        _executor.ExpectMsg<ExecutorActor.Ask>();
+        _executor.ExpectMsg<AskQuery>();
         _consensus.ExpectNoMsg(TimeSpan.Zero);
         Execute(Batch(1, 1, count: 3));
         Assert.Equal([1], await RepliesAsync(client));
@@ -350,9 +350,9 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     {
         var client = await ConnectAsync(1);
         await client.SendAsync(FrameType.QueryRequest, new QueryRequest { Id = 8, Query = Google.Protobuf.ByteString.CopyFrom(1, 2) });
-        var ask = _executor.ExpectMsg<ExecutorActor.Ask>();
+        var ask = _executor.ExpectMsg<AskQuery>();
         Assert.Equal([1, 2], ask.Query.ToArray());
-        _executor.Reply(new ExecutorActor.Answered(ask.Asker, ask.Id, new Height(6), new byte[] { 3 }));
+        _executor.Reply(new QueryAnswered(ask.Asker, ask.Id, new Height(6), new byte[] { 3 }));
         var reply = await ReceiveSignedAsync(client, FrameType.QueryReply, QueryReply.Parser);
         Assert.Equal((8ul, 6ul, 3), (reply.Id, reply.Height, reply.Result[0]));
     }
@@ -369,7 +369,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         for (var id = 0; id < Queries; id++)
         {
             await client.SendAsync(FrameType.QueryRequest, new QueryRequest { Id = (ulong)id });
-            scheduler.Ask(_executor.ExpectMsg<ExecutorActor.Ask>() with { AtLeast = new Height(1) }, _gateway);
+            scheduler.Ask(_executor.ExpectMsg<AskQuery>() with { AtLeast = new Height(1) }, _gateway);
         }
 
         await client.SendAsync(Batch(1, 1));
@@ -380,9 +380,9 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         scheduler.OnExecuted();
         for (var id = 0; id < Queries; id++)
         {
-            var woken = _executor.ExpectMsg<ExecutorActor.Ask>();
+            var woken = _executor.ExpectMsg<AskQuery>();
             Assert.False(_executor.HasMessages);
-            _executor.Reply(new ExecutorActor.Answered(woken.Asker, woken.Id, default, default));
+            _executor.Reply(new QueryAnswered(woken.Asker, woken.Id, default, default));
             Assert.Equal((ulong)id, (await ReceiveSignedAsync(client, FrameType.QueryReply, QueryReply.Parser)).Id);
         }
     }
@@ -397,7 +397,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         _listener = await ClientListener.StartAsync(options, new GatewayActor.Handler(_gateway));
         var client = await ConnectAsync(1, highest: 3);
         await client.SendAsync(FrameType.QueryRequest, new QueryRequest());
-        var connection = (ClientConnection)_executor.ExpectMsg<ExecutorActor.Ask>().Asker;
+        var connection = (ClientConnection)_executor.ExpectMsg<AskQuery>().Asker;
         var batch = CommandBatch.Create(
             Genesis.ChainId, TestValidators.Session(1), 1, BatchMarks.Behind(0, isMarked).ValidUntil(20_000), [default, default, default]);
 
@@ -405,8 +405,8 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         for (; connection.MayRead && repeats <= max; repeats++)
         {
             await client.SendAsync(batch);
-            _executor.ExpectMsg<ExecutorActor.LookUpResults>();
-            _gateway.Tell(new ExecutorActor.Executed([ResultOf(batch).For(batch)]));
+            _executor.ExpectMsg<LookUpResults>();
+            _gateway.Tell(new BatchesExecuted([ResultOf(batch).For(batch)]));
             await RepliesAsync(client);
         }
 
@@ -467,14 +467,14 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         _clients.Add(client);
         if (isNew)
         {
-            Assert.Equal(client.ClientId, _executor.ExpectMsg<ExecutorActor.HighestOf>().Client);
-            _executor.Reply(new ExecutorActor.Highest(client.ClientId, highest));
+            Assert.Equal(client.ClientId, _executor.ExpectMsg<AskHighestSequence>().Client);
+            _executor.Reply(new HighestSequence(client.ClientId, highest));
         }
         else
         {
             // Opening a session has no response, so a query shows that the gateway knows the connection.
             await client.SendAsync(FrameType.QueryRequest, new QueryRequest());
-            _executor.ExpectMsg<ExecutorActor.Ask>();
+            _executor.ExpectMsg<AskQuery>();
         }
 
         return client;
@@ -489,7 +489,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
     }
 
     private void AnswerNotExecuted() =>
-        _executor.Reply(new ExecutorActor.NotExecuted(_executor.ExpectMsg<ExecutorActor.LookUpResults>().Batch.Key));
+        _executor.Reply(new NotExecuted(_executor.ExpectMsg<LookUpResults>().Batch.Key));
 
     private CommandBatch Ordered(bool isRetry = false)
     {
@@ -499,7 +499,7 @@ public sealed class GatewayActorTests : ActorTests, IAsyncLifetime
         return arrived.Batches.Single();
     }
 
-    private void Execute(params CommandBatch[] batches) => _gateway.Tell(new ExecutorActor.Executed([.. batches.Select(ResultOf)]));
+    private void Execute(params CommandBatch[] batches) => _gateway.Tell(new BatchesExecuted([.. batches.Select(ResultOf)]));
 
     /// <summary>The first sequence numbers of the batches in the next reply, whose signature must be the replica's.</summary>
     private async Task<IReadOnlyList<long>> RepliesAsync(RawClient client)

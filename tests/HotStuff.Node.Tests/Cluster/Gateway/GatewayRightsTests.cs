@@ -52,8 +52,8 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
             },
             new GatewayActor.Handler(_gateway));
         _client = await RawClient.OpenAsync(_listener, _replica.Replica, _genesis.ChainId, _session);
-        _executor.ExpectMsg<ExecutorActor.HighestOf>();
-        _executor.Reply(new ExecutorActor.Highest(_session.Client, 0));
+        _executor.ExpectMsg<AskHighestSequence>();
+        _executor.Reply(new HighestSequence(_session.Client, 0));
     }
 
     public async Task DisposeAsync()
@@ -104,14 +104,14 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
         _time.Advance(TimeSpan.FromSeconds(1));
         await _client.SendAsync(Batch(3));
 
-        Assert.Equal(3, _executor.ExpectMsg<ExecutorActor.LookUpResults>().Batch.FirstSequence);
+        Assert.Equal(3, _executor.ExpectMsg<LookUpResults>().Batch.FirstSequence);
     }
 
     [Fact]
     public async Task A_verdict_admits_only_the_commands_that_were_checked()
     {
         await _client.SendAsync(Batch(1));
-        _executor.ExpectMsg<ExecutorActor.LookUpResults>();
+        _executor.ExpectMsg<LookUpResults>();
 
         Answer(Batch(1, bytes: 1), RightsOutcome.Allowed);
 
@@ -129,13 +129,13 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
         Assert.True(_accounts.HasCredit(new Payer(grant.Owner)));
         _accounts.ChargeAdmission(new Payer(grant.Owner), 10);
         await _client.SendAsync(FrameType.QueryRequest, new QueryRequest());
-        var connection = (ClientConnection)_executor.ExpectMsg<ExecutorActor.Ask>().Asker;
+        var connection = (ClientConnection)_executor.ExpectMsg<AskQuery>().Asker;
 
         for (var sequence = 1; sequence <= Accounts.MaxBacklog; sequence++)
         {
             await _client.SendAsync(Batch(sequence, bytes: 1));
-            var batch = _executor.ExpectMsg<ExecutorActor.LookUpResults>().Batch;
-            _gateway.Tell(new ExecutorActor.NotExecuted(batch.Key, new(RightsOutcome.Allowed, batch.BodyDigest) { Grant = grant }));
+            var batch = _executor.ExpectMsg<LookUpResults>().Batch;
+            _gateway.Tell(new NotExecuted(batch.Key, new(RightsOutcome.Allowed, batch.BodyDigest) { Grant = grant }));
         }
 
         AwaitGateway();
@@ -153,7 +153,7 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
     [InlineData(true)]
     public void An_owner_pays_for_batches_of_other_gateways_unless_a_leader_has_replayed_them(bool isReplay)
     {
-        _gateway.Tell(new ExecutorActor.Executed([Results.Of(Batch(1), CommandStatus.Executed)]) { Bills = [new Bill(1, 0, "alpha", isReplay)] });
+        _gateway.Tell(new BatchesExecuted([Results.Of(Batch(1), CommandStatus.Executed)]) { Bills = [new Bill(1, 0, "alpha", isReplay)] });
         AwaitGateway();
         _time.Advance(TimeSpan.FromMilliseconds(100));
 
@@ -167,7 +167,7 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
         await SubmitAsync(Batch(1), RightsOutcome.Allowed);
         var before = _accounts.ChargeOverhead(address, _accounts.MaxOverhead);
 
-        _gateway.Tell(new ExecutorActor.Executed([Results.Of(Batch(1, bytes: 1), CommandStatus.Executed)]) { Bills = [default] });
+        _gateway.Tell(new BatchesExecuted([Results.Of(Batch(1, bytes: 1), CommandStatus.Executed)]) { Bills = [default] });
         AwaitGateway();
 
         Assert.Equal(Price.FullBatch / _accounts.MaxOverhead, (_accounts.ChargeOverhead(address, 0) - before).TotalSeconds, 1e-4);
@@ -195,7 +195,7 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
         _time.Advance(TimeSpan.FromSeconds(1));
         _accounts.ChargeQuery(member, cost: 5);
         await _client.SendAsync(FrameType.QueryRequest, new QueryRequest());
-        var ask = _executor.ExpectMsg<ExecutorActor.Ask>();
+        var ask = _executor.ExpectMsg<AskQuery>();
         queries.Ask(ask, TestActor);
         queries.AnswerNext();
 
@@ -205,7 +205,7 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
         Assert.Equal((1, member), (runs, Assert.Single(pauses)));
         queries.Members.Resume(member);
         queries.AnswerNext();
-        Assert.Equal([0L, 2L], ReceiveN(2).Cast<ExecutorActor.Answered>().Select(answer => answer.Id));
+        Assert.Equal([0L, 2L], ReceiveN(2).Cast<QueryAnswered>().Select(answer => answer.Id));
     }
 
     private void AwaitGateway()
@@ -220,16 +220,16 @@ public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
     private async Task SubmitAsync(CommandBatch batch, RightsOutcome outcome)
     {
         await _client.SendAsync(batch);
-        Answer(_executor.ExpectMsg<ExecutorActor.LookUpResults>().Batch, outcome);
+        Answer(_executor.ExpectMsg<LookUpResults>().Batch, outcome);
     }
 
     private void Answer(CommandBatch batch, RightsOutcome outcome) =>
-        _gateway.Tell(new ExecutorActor.NotExecuted(batch.Key, new RightsVerdict(outcome, batch.BodyDigest, RightsCommand.NoGrant)));
+        _gateway.Tell(new NotExecuted(batch.Key, new RightsVerdict(outcome, batch.BodyDigest, RightsCommand.NoGrant)));
 
     private async Task<CommandBatch> ExecuteAsync(CommandStatus status = CommandStatus.Executed)
     {
         var ordered = _consensus.ExpectMsg<ClientEvent>().Event.Batches.Single();
-        _gateway.Tell(new ExecutorActor.Executed([Results.Of(ordered, status)]));
+        _gateway.Tell(new BatchesExecuted([Results.Of(ordered, status)]));
         await _client.ReceiveAsync(FrameType.Replies, Replies.Parser);
         return ordered;
     }

@@ -68,7 +68,7 @@ public sealed class AuditTests(RecordedChain chain) : IDisposable
 
         var problem = Assert.Throws<StoreException>(() => plan.Run(new Idle()));
 
-        var first = new HistoryProofs(chain.Genesis, Epochs()).VerifyCheckpoint(_records.First(record => record.Kind == RecordKind.Checkpoint).Content)!;
+        var first = new ArchiveProofs(chain.Genesis, Epochs()).VerifyCheckpoint(_records.First(record => record.Kind == RecordKind.Checkpoint).Content)!;
         Assert.StartsWith($"the state at height {first.Statement.Height.Number} differs from the certified checkpoint", problem.Message, StringComparison.Ordinal);
         Assert.Empty(Directory.GetFiles(_files.Path));
     }
@@ -263,7 +263,7 @@ public sealed class AuditTests(RecordedChain chain) : IDisposable
     private AuditPlan Plan(params string[] archives) => new(chain.SaveGenesis(), archives);
 
     private Block? BlockOf(FileRecord record) =>
-        record.Kind == RecordKind.Block ? new HistoryProofs(chain.Genesis).DecodeBlock(record.Content) : null;
+        record.Kind == RecordKind.Block ? new ArchiveProofs(chain.Genesis).DecodeBlock(record.Content) : null;
 
     private List<Block> Blocks() => [.. _records.Select(BlockOf).OfType<Block>()];
 

@@ -107,7 +107,7 @@ public sealed class RestorePlanTests : IDisposable
     {
         var (genesis, _) = KeyGenerator.Create("three", 3);
         var epochs = EpochChain.Of(genesis);
-        var history = new ProvenHistory(epochs, null, Block.GenesisCertificate(genesis.ChainId), []);
+        var history = new RestorableChain(epochs, null, Block.GenesisCertificate(genesis.ChainId), []);
         var running = new Client.NodeStatus { Replica = default, View = default, Leader = default, Committed = default, Executed = default };
 
         Assert.Null(RestoreChecks.WhyNotLost(history, new(epochs.Latest, [running, null, null])));

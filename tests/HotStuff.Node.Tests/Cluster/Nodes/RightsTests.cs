@@ -225,7 +225,7 @@ public sealed class RightsTests : IDisposable
             var current = nodes.Nodes[0].Configuration;
             Assert.Null(nodes.Nodes[0].Propose(nodes.Draft(current, current.Limits with { HistoryQuota = quota })));
             foreach (var node in nodes.Nodes.Values)
-                await Eventually.Holds(async () => (await node.ReportAsync(false, default)).HistoryUsage?.Quota == quota);
+                await Eventually.Holds(async () => (await node.ReportAsync(false, default)).CommandUsage?.Quota == quota);
         }
     }
 
@@ -239,7 +239,7 @@ public sealed class RightsTests : IDisposable
         IOperatedNode node = nodes.Nodes[0];
         if (isSetLater)
             await Eventually.Holds(() => ((IEpochNode)node).Propose(nodes.Draft(node.Configuration, WithHistoryQuota)) is null);
-        await Eventually.Holds(async () => (await node.ReportAsync(false, default)).HistoryUsage is not null);
+        await Eventually.Holds(async () => (await node.ReportAsync(false, default)).CommandUsage is not null);
         using var session = ClientSigner.CreateIn(node.Configuration, Height.Genesis);
         var batches = Enumerable.Range(1, 30)
             .Select(i => CommandBatch.Create(nodes.Genesis.ChainId, session, i, new Height(1000), [new byte[200_000]]));

@@ -265,7 +265,7 @@ public sealed class ConsensusActorTests : ActorTests
         var actor = Start(1, Store());
         var blocks = TestValidators.Four.Blocks(2);
         actor.Tell(new ReplicaEvent.BlocksFetched(MessageVerifier.VerifyChain(blocks[1].Id, [blocks[1], blocks[0]])!.Value), TestActor);
-        ExpectMsg<SyncActor.ChunkTaken>();
+        ExpectMsg<ChunkTaken>();
     }
 
     [Fact]

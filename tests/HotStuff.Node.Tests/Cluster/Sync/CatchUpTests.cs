@@ -322,7 +322,7 @@ public sealed class CatchUpTests : ActorTests
             var blocks = ExpectMsg<ReplicaEvent.BlocksFetched>().Blocks;
             Assert.Equal(Chain.Skip(fed).Take(blocks.Length).Select(block => block.Id), blocks.Select(block => block.Value.Id));
             fed += blocks.Length;
-            _actor.Tell(SyncActor.ChunkTaken.Instance, TestActor);
+            _actor.Tell(new ChunkTaken(), TestActor);
         }
     }
 

@@ -122,7 +122,7 @@ public sealed class SyncActorTests : ActorTests
         {
             Assert.Equal(Enumerable.Range(fed + 1, count).Select(height => new Height(height)), Fed());
             ExpectNoMsg(TimeSpan.Zero);
-            _actor.Tell(SyncActor.ChunkTaken.Instance, TestActor);
+            _actor.Tell(new ChunkTaken(), TestActor);
             fed += count;
         }
 
@@ -246,7 +246,7 @@ public sealed class SyncActorTests : ActorTests
         Answer(1, request, 100, 1);
         NoRequests();
         Clock.Advance(Timeout);
-        _actor.Tell(SyncActor.ChunkTaken.Instance, TestActor);
+        _actor.Tell(new ChunkTaken(), TestActor);
         Assert.Equal(36, Fed().Count);
         Assert.Equal(1, _counters.RefusedFor(Refusal.Unrequested));
     }

@@ -127,7 +127,7 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
                 break;
             case Effect.Commit commit:
                 setup.Store.Commit(commit.Blocks, commit.Certificate);
-                setup.Archive?.CommitCause = commit.Cause;
+                setup.NoteCommitCause?.Invoke(commit.Cause);
                 Execute(commit);
                 RecordBlockSizes(commit);
                 break;
