@@ -28,8 +28,8 @@ public class LayerTests
         ["Typed"] = (true, ["Client"]),
         ["Persistence"] = (false, ["Akka", "Client"]),
         ["Cluster/Signer"] = (false, ["Crypto/Tls"]),
-        ["Cluster/Network"] = (true, ["Akka", "Crypto", "Crypto/Tls", "Storage"]),
-        ["Cluster/Settings"] = (true, ["Client", "Cluster/Network", "Cluster/Signer", "Storage/Sync"]),
+        ["Cluster/Network"] = (true, ["Akka", "Client", "Storage"]),
+        ["Cluster/Settings"] = (true, ["Cluster/Network", "Cluster/Signer", "Storage/Sync"]),
         ["Cluster/Remoting"] = (true, ["Cluster/Settings"]),
         ["Cluster/Counters"] = (true, ["Cluster/Remoting"]),
         ["Cluster/Epochs"] = (true, ["Cluster/Counters"]),
@@ -66,7 +66,7 @@ public class LayerTests
             where LayerOf(used) is { } other && !allowed.Contains(other)
             select $"{use.User.Name} of {layer.Key} uses {used.Name} of {LayerOf(used)}";
 
-        Assert.Equal("", string.Join('\n', wrong.Distinct()));
+        Assert.True(!wrong.Any(), string.Join('\n', wrong.Distinct()));
     }
 
     [Fact]

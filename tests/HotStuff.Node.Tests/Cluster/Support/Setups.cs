@@ -92,7 +92,7 @@ internal static class Setups
         State = state,
         Backend = new HeapState(state, genesis.ChainId, store.Snapshots),
         Height = new(),
-        CommandBudget = new Accounts(TimeProvider.System).History,
+        CommandBudget = new Accounts(TimeProvider.System).Commands,
         Checksums = new(),
         Build = "test",
         Store = store,
