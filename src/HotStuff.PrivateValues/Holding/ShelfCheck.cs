@@ -122,7 +122,9 @@ internal sealed class ShelfCheck(Holder holder, Holding holding)
             // A host that leaves would fetch what it has just handed over.
             if (holder.Role is HostRole.Leaving or HostRole.Unfit)
                 return null;
-            isMissing |= (await holding.FetchAsync(ids, isDamaged: false, cancellation)).Missing.Count > 0;
+            await holding.FetchAsync(ids, isDamaged: false, cancellation);
+            // The fetch skips a value that a caller is fetching, and that caller may give up.
+            isMissing |= Shelf.Lacking(ids).Count > 0;
         }
 
         await ForgetUnwantedAsync(cancellation);

@@ -11,8 +11,8 @@ internal sealed class Downloader(Holder holder)
     // After this time, a host that was slow or down gets another chance.
     private static readonly TimeSpan Memory = TimeSpan.FromSeconds(30);
 
-    // A holder that restarts has another contact, which a fetch beside a slow one must learn.
-    private static readonly TimeSpan ContactAge = TimeSpan.FromSeconds(5);
+    // A fetch from a slow holder must learn of new holders, and of the new contact of one that has restarted.
+    private static readonly TimeSpan ListAge = TimeSpan.FromSeconds(5);
 
     // Only of hosts whose last transfer has failed, or has taken long.
     private readonly ConcurrentDictionary<(string Member, int Slot), (double BytesPerSecond, long At)> _speeds = new();
@@ -21,13 +21,23 @@ internal sealed class Downloader(Holder holder)
     public async Task<(List<ValueRow> Missing, string Reasons)> DownloadAsync(
         Holding holding, List<ValueRow> rows, ImmutableArray<Peer> members, CancellationToken cancellation)
     {
-        var (sources, readAt) = (Sources(), holder.Time.GetTimestamp());
+        var (sources, latest, readAt) = (Sources(), new Dictionary<Guid, ValueRow>(), holder.Time.GetTimestamp());
         var (failed, reasons) = (new Dictionary<Source, long>(), new OrderedDictionary<Source, string>());
         for (var source = Next(SpeedOf); source is not null && rows.Count > 0;)
         {
             var (asked, isListed) = (source, IsListed(source));
             var transfer = new Transfer(holder, holding, source, speed => Candidates().Any(one => one != asked && Hope(one) > 2 * speed));
-            await transfer.RunAsync(rows, cancellation);
+            var running = transfer.RunAsync(rows, cancellation);
+            try
+            {
+                while (!await running.EndsWithinAsync(ListAge, holder.Time))
+                    await RefreshAsync();
+            }
+            finally
+            {
+                await running;
+            }
+
             rows = rows.FindAll(row => !transfer.Stored.Contains(row.Id));
             if (transfer.Speed is { } speed)
                 _speeds[(source.Id, source.Slot)] = (speed, holder.Time.GetTimestamp());
@@ -40,12 +50,8 @@ internal sealed class Downloader(Holder holder)
                 failed = failed.Where(one => !HasRested(one.Key)).ToDictionary();
             else
                 failed[source] = holder.Time.GetTimestamp();
-            if (transfer.HasProgressed && rows.Count > 0 && holder.Time.GetElapsedTime(readAt) >= ContactAge)
-            {
-                members = (await holding.ReadAsync([], cancellation)).Members;
-                (sources, readAt) = (Sources(), holder.Time.GetTimestamp());
-            }
-
+            if (transfer.HasProgressed && rows.Count > 0 && holder.Time.GetElapsedTime(readAt) >= ListAge)
+                await RefreshAsync();
             source = Next(transfer.HasProgressed ? Hope : SpeedOf);
         }
 
@@ -53,10 +59,16 @@ internal sealed class Downloader(Holder holder)
             .Select(member => $"{member.Name} has not started a host with private values");
         return (rows, string.Join("; ", reasons.Values.Concat(silent).DefaultIfEmpty("no other current member has it")));
 
+        async Task RefreshAsync()
+        {
+            (latest, members) = await holding.ReadAsync(rows.ConvertAll(row => row.Id), cancellation);
+            (sources, readAt) = (Sources(), holder.Time.GetTimestamp());
+        }
+
         List<Source> Sources() => members.SelectMany(member => holder.Hosts.SourcesOf(member, holding.Self))
             .OrderBy(one => !one.IsOwnMember).ThenBy(one => one.Id != holding.Sender).ToList();
 
-        bool IsListed(Source one) => rows.Exists(row => row.IsAt(one.Id));
+        bool IsListed(Source one) => rows.Exists(row => latest.GetValueOrDefault(row.Id, row).IsAt(one.Id));
 
         // By this fetch's own failure, because other fetches also change the speeds.
         bool HasRested(Source one) => !failed.TryGetValue(one, out var at) || holder.Time.GetElapsedTime(at) > Memory;

@@ -28,6 +28,43 @@ public sealed class SlowHolderTests
     }
 
     [Fact]
+    public async Task A_reader_leaves_a_slow_sender_for_a_reader_that_has_got_the_value_meanwhile()
+    {
+        await using var world = new ValueWorld();
+        var (alpha, delta) = (await world.StartAsync("alpha"), await world.StartAsync("delta"));
+        var timers = new ManualTime();
+        world.Time.Timers = timers;
+        var network = new Trickling(world, timers, delta.Id) { Meanwhile = alpha.WorkAsync };
+        var beta = await world.StartAsync("beta", network);
+        var value = await delta.StoreAsync("bill", "alpha,beta", length: 3_000_000);
+        await delta.WorkAsync();
+
+        await (await beta.Holder.HoldingOfAsync(delta.Id, CancellationToken.None)).FetchAsync([value.Id], isDamaged: false, CancellationToken.None);
+
+        Assert.Equal("bill", await beta.OpenAsync(value));
+        Assert.InRange(world.Time.Shift, TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(60));
+    }
+
+    [Fact]
+    public async Task A_host_refills_a_lost_value_that_a_caller_was_fetching_during_the_check_and_has_given_up()
+    {
+        await using var world = new ValueWorld();
+        var (alpha, _) = (await world.StartAsync("alpha"), await world.StartAsync("beta"));
+        var value = await alpha.StoreAsync("passport", "beta", length: 20_000);
+        await world.SettleAsync();
+        await world.StopAsync("beta");
+        Directory.Delete(world.PathOf("beta"), recursive: true);
+        var beta = await world.StartAsync("beta");
+        var holding = await beta.Holder.HoldingOfAsync(alpha.Id, CancellationToken.None);
+        using (holding.Claims.Take([value.Id], CancellationToken.None))
+            await world.SettleAsync();
+
+        await world.SettleAsync();
+
+        Assert.Equal(["alpha", "beta"], world.PlacesOf("passport"));
+    }
+
+    [Fact]
     public async Task A_value_is_reported_while_its_transfer_lasts_and_no_longer_once_it_has_arrived()
     {
         await using var world = new ValueWorld();
@@ -97,6 +134,45 @@ public sealed class SlowHolderTests
         }
 
         public ValueTask DisposeAsync() => _inner.DisposeAsync();
+    }
+
+    /// <summary>Each read from one member takes five seconds, in which the reader must query the chain. The response never breaks.</summary>
+    private sealed class Trickling(ValueWorld world, ManualTime timers, string slow) : IValueNetwork
+    {
+        private readonly MemoryNetwork _inner = new();
+
+        public required Func<Task> Meanwhile { get; init; }
+
+        public string Fingerprint => _inner.Fingerprint;
+
+        public Task<Contact> ListenAsync(ValueServer server, CancellationToken cancellation) => _inner.ListenAsync(server, cancellation);
+
+        public async Task<Stream> FetchAsync(Source holder, FetchRequest request, CancellationToken cancellation)
+        {
+            await Meanwhile();
+            await using var response = await _inner.FetchAsync(holder, request, cancellation);
+            var copy = holder.Id == slow ? new Drops(world, timers) : new MemoryStream();
+            await response.CopyToAsync(copy, cancellation);
+            copy.Position = 0;
+            return copy;
+        }
+
+        public ValueTask DisposeAsync() => _inner.DisposeAsync();
+
+        private sealed class Drops(ValueWorld world, ManualTime timers) : MemoryStream
+        {
+            public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+            {
+                var before = world.Queries;
+                await Eventually.Holds(() =>
+                {
+                    timers.Advance(TimeSpan.FromSeconds(5));
+                    return world.Queries > before;
+                });
+                world.Time.Shift += TimeSpan.FromSeconds(5);
+                return await base.ReadAsync(buffer[..Math.Min(buffer.Length, 70_000)], CancellationToken.None);
+            }
+        }
     }
 
     /// <summary>Each response of delta takes ten seconds, and breaks after 70 kB. Until the first, alpha is unreachable.</summary>

@@ -10,6 +10,7 @@ internal sealed class ValueWorld : IAsyncDisposable
 {
     private readonly TemporaryDirectory _directory = new();
     private readonly List<ValueMember> _members = [];
+    private int _queries;
 
     public ValueWorld(int? format = null) =>
         Chain = new InMemoryClient(Machine, clock: Clock) { TypedFormat = format ?? ProtocolLimits.LatestTypedFormat };
@@ -21,6 +22,8 @@ internal sealed class ValueWorld : IAsyncDisposable
     public InMemoryClient Chain { get; }
 
     public long History { get; private set; }
+
+    public int Queries => Volatile.Read(ref _queries);
 
     /// <summary>The replicas that the epochs list.</summary>
     public Dictionary<int, NodePlace> Nodes { get; } = [];
@@ -130,22 +133,28 @@ internal sealed class ValueWorld : IAsyncDisposable
             inner.SubmitAsync(command, cancellationToken);
 
         public Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
-            inner.ReadAsync(command, cancellationToken);
+            Counted(inner.ReadAsync(command, cancellationToken));
 
         public ValueTask SubmitManyAsync(
             ReadOnlyMemory<ReadOnlyMemory<byte>> commands, IResultSink sink, long tag = 0, CancellationToken cancellationToken = default) =>
             inner.SubmitManyAsync(commands, sink, tag, cancellationToken);
 
         public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, CancellationToken cancellationToken = default) =>
-            inner.QueryAsync(query, cancellationToken);
+            Counted(inner.QueryAsync(query, cancellationToken));
 
         public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellationToken = default) =>
-            inner.QueryAsync(query, atLeast, cancellationToken);
+            Counted(inner.QueryAsync(query, atLeast, cancellationToken));
 
         public Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout, CancellationToken cancellationToken = default) =>
             inner.StatusAsync(includeDigest, timeout, cancellationToken);
 
         public ValueTask DisposeAsync() => inner.DisposeAsync();
+
+        private T Counted<T>(T call)
+        {
+            Interlocked.Increment(ref world._queries);
+            return call;
+        }
     }
 }
 

@@ -30,6 +30,8 @@ internal sealed class SimulatedHost
 
     public bool IsHostile => Member.Name == "delta" && Faults.Has(ValueFault.SlowHolder | ValueFault.FalseBytes | ValueFault.Flood);
 
+    public bool IsSlow => IsHostile && Faults.Has(ValueFault.SlowHolder);
+
     public ValueDisk Disk { get; }
 
     public ValueDisk? Backup { get; }
@@ -60,7 +62,7 @@ internal sealed class SimulatedHost
         var client = new ReconnectingClient(_world.OptionsOf(process) with { Credentials = grant });
         var link = new ValueLink(_workload.Links, process)
         {
-            BytesPerSecond = IsHostile && Faults.Has(ValueFault.SlowHolder) ? 30_000 : long.MaxValue,
+            BytesPerSecond = IsSlow ? 30_000 : long.MaxValue,
             AltersBytes = IsHostile && Faults.Has(ValueFault.FalseBytes),
             BreaksAfter = Member.Name == "alpha" && Faults.Has(ValueFault.BrokenLink) ? 100_000 : long.MaxValue,
         };

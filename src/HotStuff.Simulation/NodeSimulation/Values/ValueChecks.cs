@@ -112,9 +112,15 @@ internal sealed class ValueChecks(NodeWorld world, IReadOnlyList<SimulatedHost> 
     }
 
     /// <summary>Names a value that an honest reader lacks, although an honest host has it.</summary>
-    public string? FindUndelivered() => Wanted().Where(copy => !copy.Host.Has(copy.Secret))
-        .Where(copy => hosts.Any(other => !other.IsHostile && other.Has(copy.Secret)))
-        .Select(copy => $"{copy.Host.Name} lacks {copy.Secret}").FirstOrDefault();
+    public string? FindUndelivered() => (
+        from copy in Wanted()
+        where !copy.Host.Has(copy.Secret)
+        let holders = hosts.Where(other => other.Has(copy.Secret))
+            .ToLookup(other => Rules.ReadStatus(copy.Secret.Value!).Holders.Contains(other.Member.Id))
+        // A copy that a restore has set aside is the last resort, so a reader does not ask for it while a holder sends, however slowly.
+        from other in holders[true].Any(one => one.IsSlow) ? holders[true] : holders[true].Concat(holders[false])
+        where !other.IsHostile
+        select $"{copy.Host.Name} lacks {copy.Secret}, which {other.Name} has").FirstOrDefault();
 
     /// <summary>Names a value that an honest reader lacks, and does not report.</summary>
     public string? FindUnreported() => Wanted()
