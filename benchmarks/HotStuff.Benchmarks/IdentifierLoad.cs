@@ -113,7 +113,7 @@ internal sealed class IdentifierLoad : IDisposable
         var (height, deadline) = (_replica.State.Height.Next, (_time + Patience).ToUnixTimeMilliseconds());
         var commands = Enumerable.Range(first, count).Select(id => (ReadOnlyMemory<byte>)Envelope.Command(
             RequestKind.NamedCommand,
-            Fingerprint.OfBytes(BitConverter.GetBytes(id)),
+            Typed.Fingerprint.OfBytes(BitConverter.GetBytes(id)),
             deadline,
             Envelope.Call(new Pay(Account: id % 100, Cents: 1), TypedJson.Latest)));
         var batch = CommandBatch.Create(Chain, _client, _sequence, height, [.. commands]);

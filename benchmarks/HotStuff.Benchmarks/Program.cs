@@ -1,6 +1,8 @@
 using BenchmarkDotNet.Running;
 using HotStuff.Benchmarks;
 
+if (args is [var verb, ..] && ClusterCommands.Has(verb))
+    return await ClusterCommands.RunAsync(args);
 if (args is ["fill", _, _, _] or ["change", _, _, _, _, _])
     return await Filling.RunAsync(args[1..]);
 if (args is ["state", "memory" or "disk", _, _])

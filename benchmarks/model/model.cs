@@ -1,4 +1,4 @@
-// Fits a cost model to runs of `hotstuff experiment`, and predicts the throughput of replicas on separate machines:
+// Fits a cost model to runs of `benchmarks/run.sh experiment`, and predicts the throughput of replicas on separate machines:
 //   dotnet run benchmarks/model/model.cs -- DIRECTORY...        (directories of results, with a folder raw in each)
 // The CPU time of all replicas per command, in microseconds, with n replicas, a quorum of q, b commands in a view and p bytes in a command:
 //   n * (command + byte * p) + n * (view + check * q + bls) / b          check for lists of Ed25519 signatures, bls for threshold signatures

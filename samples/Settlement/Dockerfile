@@ -10,7 +10,7 @@ RUN find . -type f ! -name '*.csproj' ! -name '*.props' ! -name '*.targets' ! -n
 
 FROM sdk AS build
 COPY --from=projects /source .
-RUN dotnet restore src/HotStuff.Host -p:Laboratory=false --use-current-runtime \
+RUN dotnet restore src/HotStuff.Host -p:Laboratory=false -p:Precompile=true --use-current-runtime \
     && dotnet restore samples/Settlement --use-current-runtime -p:PublishReadyToRun=true
 COPY . .
 RUN dotnet publish src/HotStuff.Host -c Release -p:Laboratory=false --use-current-runtime --self-contained false -o /opt/hotstuff

@@ -8,8 +8,7 @@ namespace HotStuff.CommandLine;
 internal static class OperatingCommands
 {
     /// <summary>The commands that a build without HotStuff.Laboratory lacks.</summary>
-    public static IReadOnlyList<string> Others { get; } =
-        ["demo", "up", "down", "supervise", "bench", "load", "experiment", "simulate", "replay", "chaos"];
+    public static IReadOnlyList<string> Others { get; } = ["demo", "up", "down", "supervise", "bench", "load", "simulate", "replay"];
 
     public static IReadOnlyList<CommandEntry> Of(Func<INodeExtension>? extension = null) =>
     [

@@ -11,9 +11,7 @@ internal static class LaboratoryCommands
         new("supervise", CommandGroup.Try, "Runs one owner's program for up", () => new SuperviseCommand()),
         new("bench", CommandGroup.Test, "Measures throughput and latency", () => new BenchCommand()),
         new("load", CommandGroup.Test, "Runs a client process for bench", () => new LoadCommand()),
-        new("experiment", CommandGroup.Test, "Runs a series of benchmarks and draws charts", () => new ExperimentCommand()),
         new("simulate", CommandGroup.Test, "Simulates clusters with seeded faults", () => new SimulateCommand()),
         new("replay", CommandGroup.Test, "Checks recorded protocol steps against the proven model", () => new ReplayCommand()),
-        new("chaos", CommandGroup.Test, "Kills, freezes and damages replicas under load", () => new ChaosCommand()),
     ];
 }

@@ -7,7 +7,7 @@ namespace HotStuff.Testing;
 internal static class Tool
 {
     // These install the process's logger, or start the program again.
-    private static readonly string[] NeedAProcess = ["node", "seed", "signer", "up", "demo", "bench", "chaos", "experiment"];
+    private static readonly string[] NeedAProcess = ["node", "seed", "signer", "up", "demo", "bench"];
 
     /// <summary>Runs the command to completion, for at most a minute.</summary>
     public static Task<ProcessResult> RunAsync(params string[] arguments) => RunAsync(TimeSpan.FromMinutes(1), arguments);

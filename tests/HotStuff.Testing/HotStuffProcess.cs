@@ -19,7 +19,8 @@ public static class HotStuffProcess
     /// <summary>Runs the program to completion, and fails after the timeout.</summary>
     public static Task<ProcessResult> RunAsync(TimeSpan bound, params string[] arguments) => RunAsync(_ => { }, bound, arguments);
 
-    internal static async Task<ProcessResult> RunAsync(Action<ProcessStartInfo> configure, TimeSpan bound, string[] arguments)
+    /// <summary>The same, after <paramref name="configure"/> has changed how the process starts.</summary>
+    public static async Task<ProcessResult> RunAsync(Action<ProcessStartInfo> configure, TimeSpan bound, string[] arguments)
     {
         using var process = Start(configure, arguments);
         process.StandardInput.Close();
@@ -56,7 +57,8 @@ public static class HotStuffProcess
     /// <summary>Starts the program, with pipes for its standard streams.</summary>
     public static TestProcess Start(params string[] arguments) => Start(_ => { }, arguments);
 
-    internal static TestProcess Start(Action<ProcessStartInfo> configure, string[] arguments)
+    /// <summary>The same, after <paramref name="configure"/> has changed how the process starts.</summary>
+    public static TestProcess Start(Action<ProcessStartInfo> configure, string[] arguments)
     {
         var info = new ProcessStartInfo(Program, arguments)
         {

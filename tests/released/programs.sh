@@ -15,6 +15,8 @@ trap 'rm -rf "$files"' EXIT
 quietly() { "$@" > "$files/log" 2>&1 || fail "$*: $(tail -n 30 "$files/log")"; }
 
 packages=$(realpath -m "${TEST_PACKAGES:-$files/packages}")
+# A plain build has not restored the precompiler.
+[ -n "${TEST_PACKAGES:-}" ] || quietly dotnet restore src/HotStuff.Host -p:Precompile=true
 # No cache has packages with this version.
 [ -n "${TEST_PACKAGES:-}" ] || quietly dotnet pack -p:Version="0.0.$(date +%s)" -p:OnlyThisPlatform=true -c Release --no-build -o "$packages"
 version=$(basename "$packages"/HotStuff.Hosting.0.0.*.nupkg .nupkg)

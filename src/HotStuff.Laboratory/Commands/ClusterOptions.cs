@@ -7,18 +7,15 @@ namespace HotStuff.Laboratory;
 
 /// <summary>The options of commands that create a new cluster.</summary>
 /// <param name="limits">The command's default limits; null for those of <see cref="ChainOptions.Default"/>.</param>
-/// <param name="restarts">Whether replicas are restarted, so that their state can move between memory and disk.</param>
-internal sealed class ClusterOptions(ProtocolLimits? limits = null, bool restarts = false)
+/// <param name="otherStates">The values of <c>--state</c> that the command implements itself.</param>
+internal sealed class ClusterOptions(ProtocolLimits? limits = null, params string[] otherStates)
 {
     public Option<int> Replicas { get; } = NewOption.Integer("--replicas", "The number of replicas", 4, 1, PortPlan.Stride);
 
     public NewChainOptions Chain { get; } = new(new ChainOptions { Limits = limits ?? ChainOptions.Default.Limits });
 
     public Option<string> State { get; } = NewOption.Choice(
-        "--state",
-        "Where replicas store their state",
-        "memory",
-        ["memory", "disk", .. restarts ? [ClusterSpec.Alternating] : (string[])[]]).In(OptionGroup.Advanced);
+        "--state", "Where replicas store their state", "memory", ["memory", "disk", .. otherStates]).In(OptionGroup.Advanced);
 
     public Option<int?> BasePort { get; } =
         NewOption.OptionalInteger(

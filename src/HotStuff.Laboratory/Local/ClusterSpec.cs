@@ -7,9 +7,6 @@ namespace HotStuff.Laboratory;
 /// <summary>The parameters of a new local cluster.</summary>
 internal sealed record ClusterSpec
 {
-    /// <summary>Each replica switches its state between memory and disk at every start.</summary>
-    public const string Alternating = "alternating";
-
     public required int Replicas { get; init; }
 
     public required string Signatures { get; init; }
@@ -23,12 +20,9 @@ internal sealed record ClusterSpec
     /// <summary>Null for the default ports.</summary>
     public int? BasePort { get; init; }
 
-    /// <summary>Each replica's address; null for loopback.</summary>
-    public Func<int, string>? Hosts { get; init; }
-
     public required string Durability { get; init; }
 
-    /// <summary>Where replicas keep their entries: memory, disk, or <see cref="Alternating"/>.</summary>
+    /// <summary>Where replicas keep their entries: memory or disk.</summary>
     public string State { get; init; } = "memory";
 
     /// <summary>The base view timeout; null for the node's default.</summary>
@@ -104,8 +98,7 @@ internal sealed record ClusterSpec
     /// <summary>Checks the ports, and creates keys and files in <paramref name="path"/> or else in a new temporary directory.</summary>
     public ClusterDirectory CreateDirectory(string? path = null)
     {
-        // Only loopback ports can be probed.
-        for (var i = 0; i < Replicas && Hosts is null; i++)
+        for (var i = 0; i < Replicas; i++)
             PortProbe.RequireFree(Ports.Of(i), new ReplicaId(i).ToString());
         var directory = new ClusterDirectory(path ?? Directory.CreateTempSubdirectory("hotstuff-").FullName);
         CreateFiles(directory);
@@ -117,11 +110,9 @@ internal sealed record ClusterSpec
     {
         Directory.CreateDirectory(directory.Root);
         var limits = (Owners ? new LocalOwners(directory).AddTo(Limits, Replicas) : Limits) with { StateMachine = Machine };
-        // Other hosts than loopback are network namespaces of this machine.
         var isOpen = limits.Authorities is null;
         var chain = new ChainOptions { Protocol = Protocol, Leaders = Leaders, Signatures = Signatures, Limits = limits, IsOpen = isOpen };
-        var (genesis, keys) = KeyGenerator.Create(
-            "local", Replicas, chain, index => Hosts is null ? Ports.Local(index) : new ReplicaAddress(Hosts(index), Ports.Of(index)));
+        var (genesis, keys) = KeyGenerator.Create("local", Replicas, chain, Ports.Local);
         Directory.CreateDirectory(Path.Combine(directory.Root, "log"));
         foreach (var key in keys)
             ReplicaKeyFile.Save(directory.KeyFile(key.Replica), key);

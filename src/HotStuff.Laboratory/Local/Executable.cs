@@ -1,41 +1,23 @@
-using System.ComponentModel;
 using System.Diagnostics;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>Launches programs.</summary>
+/// <summary>Starts the tool as a child process.</summary>
 internal static class Executable
 {
-    /// <summary>
-    /// Describes how to start this program again, natively or through <c>dotnet</c>. The optional launcher is a command prefix that execs
-    /// it.
-    /// </summary>
-    public static ProcessStartInfo StartInfo(IEnumerable<string> arguments, IReadOnlyList<string>? launcher = null)
+    /// <summary>The path of <c>hotstuff</c>; null if this process is the tool.</summary>
+    public static string? Tool { get; set; }
+
+    /// <summary>Describes how to start the tool, natively or through <c>dotnet</c>, or else the given program.</summary>
+    public static ProcessStartInfo StartInfo(IEnumerable<string> arguments, string? program = null)
     {
-        var path = Environment.ProcessPath
+        var path = program ?? Tool ?? Environment.ProcessPath
             ?? throw new ProblemException("cannot tell which executable this is, so it cannot start replicas");
         var isDotnet = string.Equals(Path.GetFileNameWithoutExtension(path), "dotnet", StringComparison.OrdinalIgnoreCase);
-        string[] program = isDotnet ? [path, Path.Combine(AppContext.BaseDirectory, "hotstuff.dll")] : [path];
-        return Redirected([.. launcher ?? [], .. program, .. arguments]);
+        return Redirected(path, isDotnet ? [Path.Combine(AppContext.BaseDirectory, "hotstuff.dll"), .. arguments] : arguments);
     }
 
-    /// <summary>Runs another program. Returns its error message on failure, otherwise null.</summary>
-    public static async Task<string?> RunAsync(params string[] words)
-    {
-        try
-        {
-            using var process = Process.Start(Redirected(words))!;
-            var error = await process.StandardError.ReadToEndAsync();
-            await process.WaitForExitAsync();
-            return process.ExitCode == 0 ? null : error.Trim();
-        }
-        catch (Win32Exception e)
-        {
-            return e.Message;
-        }
-    }
-
-    private static ProcessStartInfo Redirected(string[] words) => new(words[0], words[1..])
+    private static ProcessStartInfo Redirected(string path, IEnumerable<string> arguments) => new(path, arguments)
     {
         UseShellExecute = false,
         RedirectStandardInput = true,

@@ -3,18 +3,12 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>
-/// Replicas as child processes that outlive neither this object nor this process. They are addressed by <em>seat</em>, their id in the
-/// genesis file. A replacement inherits the seat (<see cref="ReplaceAsync"/>).
-/// </summary>
-internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IReplicaCluster
+/// <summary>Replicas as child processes that outlive neither this object nor this process.</summary>
+internal class LocalCluster(ClusterSpec spec, string? path = null) : IReplicaCluster
 {
     private static readonly TimeSpan StopBound = TimeSpan.FromSeconds(10);
 
-    private readonly ReplicaProcess?[] _replicas = new ReplicaProcess?[spec.Replicas];
     private readonly ReplicaProcess?[] _signers = new ReplicaProcess?[spec.Replicas];
-    private readonly int[] _starts = new int[spec.Replicas];
-    private readonly ReplicaId[] _holders = [.. Enumerable.Range(0, spec.Replicas).Select(index => new ReplicaId(index))];
 
     public ClusterDirectory Directory { get; } = spec.CreateDirectory(path);
 
@@ -34,20 +28,17 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
 
     public string ProcessIds => string.Join(", ", Genesis.Committee.Validators.Select(id => $"{id} pid {ProcessId(id)}"));
 
-    /// <summary>An optional command prefix for each replica.</summary>
-    public Func<ReplicaId, IReadOnlyList<string>>? Launcher { get; init; }
-
     /// <summary>Whether each replica runs in its own Unix session, like the replicas of <c>up</c>.</summary>
     public bool OwnSessions { get; init; }
 
     /// <summary>The folder for recorded steps; null disables recording.</summary>
     public StepFolder? Steps { get; init; }
 
-    /// <summary>The latest epoch's file; null in the genesis epoch.</summary>
-    public string? EpochFile { get; private set; }
-
     /// <summary>Whether the directory is kept when the cluster is disposed.</summary>
     public bool KeepFiles { get; set; }
+
+    /// <summary>The processes by the replicas' ids in the genesis file.</summary>
+    protected ReplicaProcess?[] Replicas { get; } = new ReplicaProcess?[spec.Replicas];
 
     /// <summary>Starts all replicas and waits until each serves clients.</summary>
     public Task StartAsync(CancellationToken cancellationToken) => StartAsync([.. Genesis.Committee.Validators], cancellationToken);
@@ -60,64 +51,34 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
     }
 
     /// <summary>Starts a stopped replica with extra <c>node</c> arguments, without waiting.</summary>
-    public void Start(ReplicaId id, params IEnumerable<string> further)
+    public virtual void Start(ReplicaId id, params IEnumerable<string> further)
     {
         // Start the signer process without waiting for it. The node itself waits for its signer.
         if (spec.Signers)
-            _signers[id.Index] ??= ReplicaProcess.Start(id, _replicas.Length, Directory.SignerArguments(id));
+            _signers[id.Index] ??= ReplicaProcess.Start(id, Replicas.Length, Directory.SignerArguments(id));
+        string[] record = Steps is { } folder ? ["--record", folder.FileOf(id)] : [];
         string[] misbehaviour = ByzantineReplica == id ? ["--misbehave", Misbehaviour!] : [];
-        string[] record = Steps is { } folder ? ["--record", folder.FileOf(HolderOf(id))] : [];
-        var place = (id.Index + _starts[id.Index]++) % 2 == 0 ? "memory" : "disk";
-        string[] state = spec.State == ClusterSpec.Alternating ? ["--state", place] : [];
         string[] session = OwnSessions ? ["--own-session"] : [];
         string[] typed = spec.Typed ? ["--typed"] : [];
-        string[] options = [.. record, .. misbehaviour, .. state, .. session, .. typed, .. further];
-        _replicas[id.Index] = ReplicaProcess.Start(
-            HolderOf(id),
-            _replicas.Length,
-            [.. Directory.NodeArguments(HolderOf(id), spec.Signers), .. options],
-            Launcher?.Invoke(id));
+        string[] options = [.. record, .. misbehaviour, .. session, .. typed, .. further];
+        Replicas[id.Index] = ReplicaProcess.Start(id, Replicas.Length, [.. Directory.NodeArguments(id, spec.Signers), .. options]);
     }
 
-    public ReplicaId HolderOf(ReplicaId seat) => _holders[seat.Index];
-
-    public ReplicaAddress AddressOf(ReplicaId joining) => spec.Ports.Local(joining.Index);
-
-    /// <summary>Starts a replica that has no seat yet.</summary>
-    public ReplicaProcess Join(ReplicaId joining) => ReplicaProcess.Start(joining, _replicas.Length, Directory.NodeArguments(joining));
-
-    /// <summary>Kills the seat's holder and gives the seat to the joined replica.</summary>
-    public async Task ReplaceAsync(ReplicaId seat, ReplicaProcess joined)
-    {
-        await KillAsync(seat);
-        _replicas[seat.Index] = joined;
-        _holders[seat.Index] = joined.Id;
-        EpochFile = Directory.EpochFile(joined.Id);
-        // Give every replica the new epoch's file. A replica with an empty disk must find its peers, and the genesis file may list none of
-        // them.
-        foreach (var holder in _holders.Where(holder => holder != joined.Id))
-            File.Copy(EpochFile, Directory.EpochFile(holder), overwrite: true);
-    }
-
-    public bool IsRunning(ReplicaId id) => _replicas[id.Index] is { HasExited: false };
+    public bool IsRunning(ReplicaId id) => Replicas[id.Index] is { HasExited: false };
 
     /// <summary>Null before a start and after a kill.</summary>
-    public int? ProcessId(ReplicaId id) => _replicas[id.Index]?.ProcessId;
+    public int? ProcessId(ReplicaId id) => Replicas[id.Index]?.ProcessId;
 
     public async Task KillAsync(ReplicaId id)
     {
-        if (_replicas[id.Index] is not { } process)
+        if (Replicas[id.Index] is not { } process)
             return;
         await process.DisposeAsync();
-        _replicas[id.Index] = null;
+        Replicas[id.Index] = null;
     }
 
-    /// <summary>Waits for a replica to exit by itself; null on timeout.</summary>
-    public Task<ReplicaExit?> ExitAsync(ReplicaId id, TimeSpan bound, CancellationToken cancellationToken) =>
-        _replicas[id.Index] is { } process ? process.ExitAsync(bound, cancellationToken) : Task.FromResult<ReplicaExit?>(null);
-
-    public string? Problem(ReplicaId id) => _replicas[id.Index] is { HasExited: true } process
-        ? $"replica {HolderOf(id)} stopped: {process.ExitReason}"
+    public string? Problem(ReplicaId id) => Replicas[id.Index] is { HasExited: true } process
+        ? $"replica {process.Id} stopped: {process.ExitReason}"
         : null;
 
     /// <exception cref="ProblemException">One of the replicas stopped by itself.</exception>
@@ -131,14 +92,14 @@ internal sealed class LocalCluster(ClusterSpec spec, string? path = null) : IRep
     public async Task StopAsync()
     {
         // Signers stop last, because nodes sign during shutdown.
-        await Task.WhenAll(_replicas.OfType<ReplicaProcess>().Select(process => process.StopAsync(StopBound)));
+        await Task.WhenAll(Replicas.OfType<ReplicaProcess>().Select(process => process.StopAsync(StopBound)));
         await Task.WhenAll(_signers.OfType<ReplicaProcess>().Select(process => process.StopAsync(StopBound)));
     }
 
     public async ValueTask DisposeAsync()
     {
         await StopAsync();
-        foreach (var process in _replicas.Concat(_signers).OfType<ReplicaProcess>())
+        foreach (var process in Replicas.Concat(_signers).OfType<ReplicaProcess>())
             await process.DisposeAsync();
 
         if (!KeepFiles)

@@ -1,5 +1,4 @@
 using System.Reflection.PortableExecutable;
-using HotStuff.Consensus;
 
 namespace HotStuff.Laboratory;
 
@@ -8,8 +7,9 @@ internal static class Precompilation
 {
     public static void NoteIfMissing()
     {
-        // The assemblies of a single-file program have no location, but publishing has precompiled them.
-        if (typeof(Replica).Assembly.Location is not { Length: > 0 } path)
+        // A single-file program has no such file, but publishing has precompiled it.
+        var path = Path.Combine(Path.GetDirectoryName(Executable.Tool) ?? AppContext.BaseDirectory, "HotStuff.Consensus.dll");
+        if (!File.Exists(path))
             return;
         using var assembly = new PEReader(File.OpenRead(path));
         if (assembly.PEHeaders.CorHeader is { ManagedNativeHeaderDirectory.Size: 0 })

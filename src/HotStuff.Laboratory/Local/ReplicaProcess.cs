@@ -3,13 +3,6 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Laboratory;
 
-/// <summary>A process's exit code (128 + n after signal n) and one-line reason.</summary>
-internal sealed record ReplicaExit(int Code, string Reason)
-{
-    /// <summary>The exit code after SIGKILL.</summary>
-    public const int Killed = 137;
-}
-
 /// <summary>One replica, or its signer, as a child process.</summary>
 internal sealed class ReplicaProcess : IAsyncDisposable
 {
@@ -40,26 +33,19 @@ internal sealed class ReplicaProcess : IAsyncDisposable
     internal static string WithoutProgram(string line) =>
         line.StartsWith("hotstuff: ", StringComparison.Ordinal) ? line["hotstuff: ".Length..] : line;
 
-    /// <summary>Starts a replica that cannot outlive this process. The optional launcher is a command prefix that execs it.</summary>
-    public static ReplicaProcess Start(ReplicaId id, int replicas, IEnumerable<string> arguments, IReadOnlyList<string>? launcher = null)
+    /// <summary>Starts a replica that cannot outlive this process. By default, the program is the tool.</summary>
+    public static ReplicaProcess Start(ReplicaId id, int replicas, IEnumerable<string> arguments, string? program = null)
     {
-        var process = CpuAffinity.Start(Executable.StartInfo([.. arguments, "--parent-pipe"], launcher), id.Index, replicas)
+        var process = CpuAffinity.Start(Executable.StartInfo([.. arguments, "--parent-pipe"], program), id.Index, replicas)
             ?? throw new ProblemException($"replica {id} could not be started");
         return new ReplicaProcess(id, process);
     }
 
-    /// <summary>Waits for the exit and the end of all output; null on timeout.</summary>
-    public async Task<ReplicaExit?> ExitAsync(TimeSpan bound, CancellationToken cancellationToken)
+    /// <summary>Waits for the exit and the end of all output, and returns the exit code.</summary>
+    public async Task<int> ExitAsync(CancellationToken cancellationToken)
     {
-        try
-        {
-            await Task.WhenAll(_process.WaitForExitAsync(cancellationToken), _reading).WaitAsync(bound, cancellationToken);
-            return new ReplicaExit(_process.ExitCode, ExitReason);
-        }
-        catch (TimeoutException)
-        {
-            return null;
-        }
+        await Task.WhenAll(_process.WaitForExitAsync(cancellationToken), _reading).WaitAsync(cancellationToken);
+        return _process.ExitCode;
     }
 
     /// <summary>Sends SIGTERM, then SIGKILL after <paramref name="bound"/>.</summary>

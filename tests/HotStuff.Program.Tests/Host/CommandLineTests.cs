@@ -42,16 +42,10 @@ public sealed class CommandLineTests
     [InlineData("--replicas is '3'; allowed: 4 to 100 with the protocol fast", "keygen", "--protocol", "fast", "--replicas", "3")]
     [InlineData("--replicas is '2'; allowed: 4 to 100 with the protocol fast", "bench", "--protocol", "fast", "--replicas", "2")]
     [InlineData("--spec is '{'; allowed: what bench writes", "load", "--genesis", "x", "--spec", "{")]
-    [InlineData("--faults has 'flood'; allowed: all, or some of kill, freeze, die, damage, blackout, fill, isolate, split, weather, reconfigure, power", "chaos", "--faults", "kill,flood")]
-    [PlatformData(Needs.Unix, "--faults is 'kill,weather'; isolate, split, weather need --network", "chaos", "--faults", "kill,weather")]
-    [PlatformData(Needs.Unix, "--faults is 'reconfigure'; reconfigure cannot be combined with --network", "chaos", "--network", "--faults", "reconfigure")]
     [InlineData("no change was specified; use one of --replace, --add, --remove, --rotate, --promote, --add-member, --remove-member, --replace-authority, --list-owners, --owner, --move, --protocol, --leaders, --state-machine-version, --distributed, --refresh, --batch, --block-bytes, --command-bytes, --client-window, --sessions, --snapshot-blocks, --snapshot-bytes, --checkpoints, --wide, --authorities, --machine, --storage-quota, --response-quota, --history-quota, --typed-format", "epoch", "draft")]
     [InlineData("--refresh cannot be combined with --remove: the group key can only be kept if the replicas stay the same", "epoch", "draft", "--refresh", "--remove", "3")]
     [InlineData("--distributed cannot be combined with --rotate; use --replace to replace the replica with a new one", "epoch", "draft", "--distributed", "--rotate", "3")]
     [InlineData("replica 3 is named twice; it may appear only once across --replace, --remove, --rotate and --promote", "epoch", "draft", "--replace", "3,4", "--rotate", "3")]
-    [PlatformData(Needs.Unix, "--replicas is '3'; a cluster that survives a killed replica has 4 or more", "chaos", "--replicas", "3")]
-    [PlatformData(Needs.Unix, "--durability is 'memory'; allowed: fsync, os, because a replica that forgets its votes must not come back", "chaos", "--durability", "memory")]
-    [InlineData("--die-at is 'lunch:1'; allowed: POINT:N, N from 1 up, POINT one of before-persist, after-persist, before-commit, after-commit, before-put, before-batch, after-batch, after-link", "node", "--die-at", "lunch:1")]
     [InlineData(
         "--signer cannot be combined with --key: the signer process holds the keys",
         "node", "--signer", "unix:s", "--key", "k")]
@@ -110,25 +104,12 @@ public sealed class CommandLineTests
         Assert.Contains(allowed, result.FailedWith(2), StringComparison.Ordinal);
     }
 
-    [PlatformFact(Needs.Unix)]
-    public async Task Chaos_rejects_a_non_empty_directory()
-    {
-        using var directory = new TemporaryDirectory();
-        await File.WriteAllTextAsync(directory.File("mine"), "precious");
-
-        var result = await InProcess.RunAsync("chaos", "--dir", directory.Path);
-
-        Assert.Equal(
-            $"hotstuff: --dir is '{directory.Path}', which is not empty; allowed: a new or empty directory",
-            result.FailedWith(2));
-    }
-
     [Fact]
     public async Task Help_lists_every_command()
     {
         var help = (await HotStuffProcess.RunAsync("--help")).Succeeded();
 
-        Assert.All(["demo", "node", "keygen", "up", "down", "kv", "status", "bench", "experiment", "simulate", "chaos"], command => Assert.Contains($"  {command} ", help, StringComparison.Ordinal));
+        Assert.All(["demo", "node", "keygen", "up", "down", "kv", "status", "bench", "simulate", "replay"], command => Assert.Contains($"  {command} ", help, StringComparison.Ordinal));
     }
 
     [Fact]

@@ -153,8 +153,6 @@ public sealed class DefaultChainTests : IDisposable
     [InlineData(10_000, false, "bench", "--durability", "memory")]
     [InlineData(10_000, true, "bench", "--durability", "memory", "--checkpoints", "pages")]
     [InlineData(1_000, true, "up")]
-    [InlineData(64, true, "chaos")]
-    [InlineData(64, false, "chaos", "--checkpoints", "whole")]
     public void A_local_cluster_differs_only_in_its_snapshots(int snapshotBlocks, bool isIncremental, params string[] command)
     {
         var arguments = Program.CommandLine.Parse(command);

@@ -11,7 +11,7 @@ public sealed class HelpTests
 
         Assert.Equal(["demo", "up", "down", "kv"], Section(help, "Try it"));
         Assert.Equal(["node", "seed", "signer", "settings"], Section(help, "Run a node"));
-        Assert.Equal(["bench", "experiment", "simulate", "replay", "chaos"], Section(help, "Test and measure"));
+        Assert.Equal(["bench", "simulate", "replay"], Section(help, "Test and measure"));
         Assert.All(help.SkipWhile(line => line != "Try it:"), line => Assert.InRange(line.Length, 0, 80));
     }
 

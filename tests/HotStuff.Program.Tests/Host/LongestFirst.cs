@@ -9,7 +9,7 @@ namespace HotStuff.Host.Tests;
 public sealed class LongestFirst : ITestCollectionOrderer
 {
     private static readonly string[] Longest =
-        [RunningCluster.Name, nameof(ChaosTests), nameof(DemoTests), nameof(BenchTests), nameof(SignerTests), nameof(LastingClusterTests)];
+        [RunningCluster.Name, nameof(DemoTests), nameof(BenchTests), nameof(SignerTests), nameof(LastingClusterTests)];
 
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections) =>
         testCollections.OrderBy(collection =>

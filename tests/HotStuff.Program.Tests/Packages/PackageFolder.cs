@@ -51,6 +51,8 @@ public sealed class PackageFolder : IAsyncLifetime
             // A stable version that no other run has, so that no package is taken from a cache.
             var version = string.Create(CultureInfo.InvariantCulture, $"0.0.{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
             var repository = new Shell(Checkout.Root, new Dictionary<string, string>());
+            // A plain build has not restored the precompiler.
+            await repository.RunAsync("dotnet", "restore", "src/HotStuff.Host", "-p:Precompile=true");
             await repository.RunAsync("dotnet", "pack", "--no-build", $"-p:Version={version}", "-c", BuildFacts.Configuration, "-o", Folder);
         }
 

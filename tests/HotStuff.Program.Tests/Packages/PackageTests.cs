@@ -22,17 +22,17 @@ public sealed partial class PackageTests(PackageFolder folder)
     }
 
     [Theory]
-    [InlineData("linux-x64", "linux-x64/librocksdb.so", "linux-x64/libsodium.so", "linux-x64/libSkiaSharp.so", "linux-x64/libHarfBuzzSharp.so")]
-    [InlineData("linux-arm64", "linux-arm64/librocksdb.so", "linux-arm64/libsodium.so", "linux-arm64/libSkiaSharp.so", "linux-arm64/libHarfBuzzSharp.so")]
+    [InlineData("linux-x64", "linux-x64/librocksdb.so", "linux-x64/libsodium.so")]
+    [InlineData("linux-arm64", "linux-arm64/librocksdb.so", "linux-arm64/libsodium.so")]
     [InlineData(
         "linux-musl-x64", "linux-x64/librocksdb.so", "linux-x64/librocksdb-musl.so",
-        "linux-musl-x64/libsodium.so", "linux-musl-x64/libSkiaSharp.so", "linux-musl-x64/libHarfBuzzSharp.so")]
+        "linux-musl-x64/libsodium.so")]
     [InlineData(
         "linux-musl-arm64", "linux-arm64/librocksdb.so", "linux-arm64/librocksdb-musl.so",
-        "linux-musl-arm64/libsodium.so", "linux-musl-arm64/libSkiaSharp.so", "linux-musl-arm64/libHarfBuzzSharp.so")]
-    [InlineData("osx-x64", "osx-x64/librocksdb.dylib", "osx-x64/libsodium.dylib", "osx/libSkiaSharp.dylib", "osx/libHarfBuzzSharp.dylib")]
-    [InlineData("osx-arm64", "osx-arm64/librocksdb.dylib", "osx-arm64/libsodium.dylib", "osx/libSkiaSharp.dylib", "osx/libHarfBuzzSharp.dylib")]
-    [InlineData("win-x64", "win-x64/rocksdb.dll", "win-x64/libsodium.dll", "win-x64/libSkiaSharp.dll", "win-x64/libHarfBuzzSharp.dll")]
+        "linux-musl-arm64/libsodium.so")]
+    [InlineData("osx-x64", "osx-x64/librocksdb.dylib", "osx-x64/libsodium.dylib")]
+    [InlineData("osx-arm64", "osx-arm64/librocksdb.dylib", "osx-arm64/libsodium.dylib")]
+    [InlineData("win-x64", "win-x64/rocksdb.dll", "win-x64/libsodium.dll")]
     [InlineData("any")]
     public void Each_platform_gets_the_program_with_exactly_its_own_native_libraries(string platform, params string[] libraries)
     {

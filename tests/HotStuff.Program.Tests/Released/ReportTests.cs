@@ -45,15 +45,6 @@ public sealed class ReportTests
         ]);
     }
 
-    [Fact]
-    [Trait("Run", "long")]
-    public async Task Reports_of_faults_have_the_keys_they_had()
-    {
-        using var directory = new TemporaryDirectory();
-        var report = await ReportAsync(directory, $"chaos --rounds 1 --faults freeze --base-port {FreePorts.BasePort()}", "chaos");
-        ReleasedList.Holds("reports-of-faults.txt", report);
-    }
-
     private static async Task<IEnumerable<string>> ReportAsync(
         TemporaryDirectory directory, string arguments, string name, params string[] paths)
     {

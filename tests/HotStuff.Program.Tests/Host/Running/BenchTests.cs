@@ -140,27 +140,6 @@ public sealed class BenchTests : IDisposable
     }
 
     [Fact]
-    public async Task An_experiment_runs_its_benches_and_writes_tables_and_charts()
-    {
-        await File.WriteAllTextAsync(_directory.File("tiny.json"), """
-            {
-              "name": "tiny", "description": "Two runs",
-              "options": { "replicas": 1, "in-process": true, "duration": "0.3s", "warmup": 0, "durability": "memory" },
-              "axes": { "rate": [50, 500] },
-              "charts": [{ "kind": "throughput-latency", "file": "curve", "title": "Latency against throughput" }]
-            }
-            """);
-        string[] arguments = ["experiment", _directory.File("tiny.json"), "--out", _directory.File("out"), "--base-port", $"{FreePorts.BasePort(1)}"];
-
-        (await HotStuffProcess.RunAsync(RunningCluster.Bound, arguments)).Succeeded();
-
-        Assert.Equal(2, Directory.GetFiles(_directory.File("out/raw"), "rate=*.1.json").Length);
-        Assert.Equal(3, (await File.ReadAllLinesAsync(_directory.File("out/summary.csv"))).Length);
-        Assert.True(File.Exists(_directory.File("out/curve.png")));
-        Assert.Contains("done earlier", (await HotStuffProcess.RunAsync(RunningCluster.Bound, arguments)).Succeeded(), StringComparison.Ordinal);
-    }
-
-    [Fact]
     public async Task A_bench_checks_linearizability_on_request()
     {
         var result = await HotStuffProcess.RunAsync(

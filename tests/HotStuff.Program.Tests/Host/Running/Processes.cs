@@ -8,6 +8,9 @@ internal static partial class Processes
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long starting a cluster and a short run on a busy machine may take.</summary>
+    public static TimeSpan RunBound => TimeSpan.FromMinutes(10);
+
     /// <summary>The process ids in a line such as "processes run: r0 pid 12, r1 pid 13".</summary>
     public static int[] IdsIn(string line) => [.. Pid().Matches(line).Select(match => int.Parse(match.Groups["id"].Value))];
 
@@ -78,7 +81,7 @@ internal static partial class Processes
     /// <summary>Reads lines until one contains a text; fails when there is none.</summary>
     public static async Task<string> LineWithAsync(StreamReader output, string text)
     {
-        using var timeout = new CancellationTokenSource(RunningCluster.Bound);
+        using var timeout = new CancellationTokenSource(RunBound);
         while (await output.ReadLineAsync(timeout.Token) is { } line)
         {
             if (line.Contains(text, StringComparison.Ordinal))

@@ -6,6 +6,6 @@ public sealed class RunningCluster : ICollectionFixture<ClusterUnderTest>
 {
     public const string Name = "running cluster";
 
-    /// <summary>How long starting a cluster and a short run on a busy machine may take.</summary>
-    public static TimeSpan Bound => TimeSpan.FromMinutes(10);
+    /// <inheritdoc cref="Processes.RunBound"/>
+    public static TimeSpan Bound => Processes.RunBound;
 }

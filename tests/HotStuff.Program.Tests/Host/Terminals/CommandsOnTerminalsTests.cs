@@ -3,12 +3,8 @@ using System.Text.RegularExpressions;
 namespace HotStuff.Host.Tests.Terminals;
 
 /// <summary>Commands that draw on a terminal, run on a real pseudo-terminal.</summary>
-public sealed partial class CommandsOnTerminalsTests : IDisposable
+public sealed partial class CommandsOnTerminalsTests
 {
-    private readonly TemporaryDirectory _directory = new();
-
-    public void Dispose() => _directory.Dispose();
-
     [TerminalFact]
     [Trait("Run", "long")]
     public Task Simulations_run_on_a_terminal() => Simulations_run_on_a_terminal_of_any_size(80, 24);
@@ -51,33 +47,6 @@ public sealed partial class CommandsOnTerminalsTests : IDisposable
         // The last table: under each heading is a row for each replica and nothing else.
         var digests = Array.FindLastIndex(lines, line => line.Contains("state digest", StringComparison.Ordinal));
         Assert.All(Enumerable.Range(0, 4), replica => Assert.Matches($"^ +r{replica} .* [0-9a-f]{{16}}$", lines[digests + 2 + replica]));
-    }
-
-    [TerminalFact]
-    [Trait("Run", "long")]
-    public async Task Chaos_runs_on_a_terminal()
-    {
-        var result = await TerminalProcess.RunAsync(
-            80, 24, "chaos", "--rounds", "1", "--faults", "freeze", "--base-port", $"{FreePorts.BasePort()}");
-
-        Assert.Contains("1 rounds of seed", Plain(result.Succeeded()), StringComparison.Ordinal);
-    }
-
-    [TerminalFact]
-    [Trait("Run", "long")]
-    public async Task An_experiment_runs_on_a_terminal()
-    {
-        var file = _directory.File("one.json");
-        await File.WriteAllTextAsync(file, """
-            { "name": "one", "description": "One run",
-              "options": { "in-process": true, "duration": "1s", "warmup": 0, "outstanding": 50, "durability": "memory" },
-              "axes": { "replicas": [4] }, "repeats": 1, "charts": [] }
-            """);
-
-        var result = await TerminalProcess.RunAsync(
-            80, 24, "experiment", file, "--out", _directory.File("results"), "--base-port", $"{FreePorts.BasePort()}");
-
-        Assert.Contains("1 runs", Plain(result.Succeeded()), StringComparison.Ordinal);
     }
 
     /// <summary>The output without colours and cursor movements.</summary>

@@ -31,12 +31,16 @@ internal static class TerminalProcess
         return TestProcess.Start(info);
     }
 
-    /// <summary>Runs one command line to completion and returns the terminal's output.</summary>
-    public static async Task<ProcessResult> RunAsync(int columns, int rows, params string[] arguments)
+    /// <summary>Runs a <c>hotstuff</c> command to completion and returns the terminal's output.</summary>
+    public static Task<ProcessResult> RunAsync(int columns, int rows, params string[] arguments) =>
+        RunProgramAsync(columns, rows, ["hotstuff", .. arguments]);
+
+    /// <summary>The same for the program that the first word names.</summary>
+    public static async Task<ProcessResult> RunProgramAsync(int columns, int rows, string[] words)
     {
-        using var process = Start(columns, rows, $"exec hotstuff {string.Join(' ', arguments.Select(word => $"'{word}'"))}");
+        using var process = Start(columns, rows, $"exec {string.Join(' ', words.Select(word => $"'{word}'"))}");
         var output = process.StandardOutput.ReadToEndAsync();
-        await process.WaitForExitAsync().WaitAsync(Running.RunningCluster.Bound);
+        await process.WaitForExitAsync().WaitAsync(Running.Processes.RunBound);
         return new ProcessResult(process.ExitCode, await output, Error: "");
     }
 }
