@@ -7,6 +7,7 @@ internal static class ClusterCommands
 {
     private static readonly CommandEntry[] Entries =
     [
+        new("bench", CommandGroup.Test, "Measures throughput and latency, also beside attackers", () => new AttackBenchCommand()),
         new("experiment", CommandGroup.Test, "Runs a series of benchmarks and draws charts", () => new ExperimentCommand()),
         new("chaos", CommandGroup.Test, "Kills, freezes and damages replicas under load", () => new ChaosCommand()),
         new("node", CommandGroup.Run, "Runs a replica that crashes at a write, for chaos", () => new NodeCommand(new CrashOptions())),

@@ -10,6 +10,12 @@ public sealed class CommandLineTests
     [PlatformData(Needs.Unix, "--replicas is '3'; a cluster that survives a killed replica has 4 or more", "chaos", "--replicas", "3")]
     [PlatformData(Needs.Unix, "--durability is 'memory'; allowed: fsync, os, because a replica that forgets its votes must not come back", "chaos", "--durability", "memory")]
     [InlineData("--die-at is 'lunch:1'; allowed: POINT:N, N from 1 up, POINT one of before-persist, after-persist, before-commit, after-commit, before-put, before-batch, after-batch, after-link", "node", "--die-at", "lunch:1")]
+    [InlineData("--hostile-client is only for a cluster that bench starts itself; it cannot be combined with --genesis", "bench", "--genesis", "x", "--hostile-client", "flood")]
+    [InlineData("--clients is '4'; with --owners it must be a multiple of 7", "bench", "--owners", "--replicas", "7")]
+    [InlineData("--replicas is '1'; allowed with --owners: 2 to 64", "bench", "--owners", "--replicas", "1")]
+    [InlineData("--client-processes is '4'; it must be at most the 3 measured clients", "bench", "--owners", "--client-processes", "4")]
+    [InlineData("--owners measures only a part of the clients; it cannot be combined with --check", "bench", "--owners", "--check")]
+    [InlineData("--typed sends its own commands; it cannot be combined with --occasional-client", "bench", "--typed", "--occasional-client")]
     public async Task Bad_usage_gives_a_one_line_error_that_says_what_was_given_and_what_is_allowed(string line, params string[] arguments)
     {
         var result = await BenchmarksProgram.RunInProcessAsync(arguments);

@@ -24,7 +24,7 @@ internal sealed class ExperimentCommand : HostCommand
         "--markdown",
         "Writes the command line, version, hardware and results to the experiment's section of a Markdown file; may be repeated",
         "FILE");
-    private readonly BenchCommand _bench = new();
+    private readonly AttackBenchCommand _bench = new();
 
     public ExperimentCommand()
         : base(
@@ -67,7 +67,7 @@ internal sealed class ExperimentCommand : HostCommand
         if (arguments.GetValue(_dryRun))
         {
             foreach (var run in plan)
-                Terminal.Line($"{run.FileName}: hotstuff bench {string.Join(' ', run.Combination.Arguments)}");
+                Terminal.Line($"{run.FileName}: benchmarks/run.sh bench {string.Join(' ', run.Combination.Arguments)}");
             return ExitCode.Ok;
         }
 

@@ -4,7 +4,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Laboratory;
 
 /// <summary><c>hotstuff bench</c>: loads a cluster, in closed or open loop, and measures it.</summary>
-internal sealed class BenchCommand : HostCommand
+internal class BenchCommand : HostCommand
 {
     // A block of this size holds a batch with the largest command.
     private const int MinBlockBytes = 128 * 1024;
@@ -59,16 +59,6 @@ internal sealed class BenchCommand : HostCommand
     private readonly Option<bool> _signers = NewOption.Flag("--signers", "Keeps each replica's keys in a signer process (hotstuff signer)");
 
     private readonly Option<string?> _misbehave = ClusterOptions.Misbehave();
-    private readonly Option<string?> _hostileClient = NewOption.OptionalChoice(
-        "--hostile-client", "Runs one Byzantine client in addition to the measured clients", "KIND", [.. Attack.Kinds]);
-
-    private readonly Option<bool> _occasionalClient = NewOption.Flag(
-        "--occasional-client",
-        $"Runs one more honest client, which submits {OccasionalClient.Commands} commands every {OccasionalClient.IntervalMs} ms");
-
-    private readonly Option<bool> _owners = NewOption.Flag(
-        "--owners", "Gives each replica an owner with an equal part of the load, and measures all but the last, which has the faults");
-
     private readonly Option<bool> _check = NewOption.Flag(
         "--check",
         "Sends key-value commands on shared keys instead, records all commands and responses, "
@@ -84,8 +74,8 @@ internal sealed class BenchCommand : HostCommand
     {
         Add([_duration, _warmup, _outstanding, _rate, _clients, _payload, _typed, _check, .. _cluster.All, .. Files]);
         Add(OptionGroup.Connection, [_genesis, .. _credentials.All]);
-        Add(OptionGroup.Chain, _blockBytes, _cluster.Chain.Limits.Wide, _owners);
-        Add(OptionGroup.Fault, _killLeaderAt, _crashed, _misbehave, _hostileClient, _occasionalClient);
+        Add(OptionGroup.Chain, _blockBytes, _cluster.Chain.Limits.Wide);
+        Add(OptionGroup.Fault, _killLeaderAt, _crashed, _misbehave);
         Add(OptionGroup.Advanced, _arrivals, _maxOutstanding, _clientProcesses, _delay, _places, _tls, _inProcess, _operators, _signers);
     }
 
@@ -101,8 +91,6 @@ internal sealed class BenchCommand : HostCommand
         "hotstuff bench --payload 512 --delay 40ms --wide --outstanding 32000",
         "hotstuff bench --duration 20s --kill-leader-at 10s",
         "hotstuff bench --duration 20s --kill-leader-at 10s --outstanding 500 --check",
-        "hotstuff bench --hostile-client flood --payload 128",
-        "hotstuff bench --owners --hostile-client small-flood --misbehave flood",
         "hotstuff bench --genesis ./local/genesis.json --duration 30s",
         "hotstuff bench --genesis keys/genesis.json --client-key alice.key --grant alice.grant",
     ];
@@ -111,7 +99,7 @@ internal sealed class BenchCommand : HostCommand
     public IReadOnlyList<Option<string?>> Files => [_json, _csv, _histogram];
 
     /// <exception cref="ProblemException">The options conflict.</exception>
-    public BenchSpec Read(ParseResult arguments)
+    public virtual BenchSpec Read(ParseResult arguments)
     {
         var outstanding = arguments.GetValue(_outstanding);
         var rate = arguments.GetValue(_rate);
@@ -131,7 +119,7 @@ internal sealed class BenchCommand : HostCommand
             Credentials = _credentials.Files(arguments),
         };
         Check(arguments, load);
-        var spec = new BenchSpec
+        return new BenchSpec
         {
             Cluster = Cluster(arguments, load),
             GenesisFile = arguments.GetValue(_genesis),
@@ -144,12 +132,7 @@ internal sealed class BenchCommand : HostCommand
             Crashed = arguments.GetValue(_crashed),
             InProcess = arguments.GetValue(_inProcess),
             Misbehaviour = arguments.GetValue(_misbehave),
-            HostileClient = arguments.GetValue(_hostileClient),
-            OccasionalClient = arguments.GetValue(_occasionalClient),
         };
-        if (spec.Cluster.Owners)
-            CheckOwners(spec);
-        return spec;
     }
 
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
@@ -188,7 +171,6 @@ internal sealed class BenchCommand : HostCommand
             DelayMs = arguments.GetValue(_delay),
             Places = arguments.GetValue(_places) is { } places ? Places.Load(places) : [],
             Signers = arguments.GetValue(_signers),
-            Owners = arguments.GetValue(_owners),
             Tls = arguments.GetValue(_tls),
             Typed = load.Typed,
             StartsOnce = true,
@@ -209,18 +191,6 @@ internal sealed class BenchCommand : HostCommand
                 $"--client-processes is '{processes}'; it must be at most --clients, which is {load.Clients}");
         if (arguments.GetValue(_genesis) is null)
             CheckFaults(arguments);
-    }
-
-    private static void CheckOwners(BenchSpec spec)
-    {
-        var owners = spec.Cluster.Replicas;
-        if (owners is < 2 or > ClientAuthorities.MaxKeys)
-            throw ProblemException.Usage($"--replicas is '{owners}'; allowed with --owners: 2 to {ClientAuthorities.MaxKeys}");
-        if (spec.Load.Clients % owners != 0)
-            throw ProblemException.Usage($"--clients is '{spec.Load.Clients}'; with --owners it must be a multiple of {owners}");
-        if (spec.ClientProcesses > spec.MeasuredClients)
-            throw ProblemException.Usage(
-                $"--client-processes is '{spec.ClientProcesses}'; it must be at most the {spec.MeasuredClients} measured clients");
     }
 
     private void CheckFaults(ParseResult arguments)
@@ -244,16 +214,13 @@ internal sealed class BenchCommand : HostCommand
         if (arguments.GetValue(_misbehave) is not null && Given(_genesis, _inProcess, _crashed) is { } other)
             throw ProblemException.Usage(
                 $"{_misbehave.Name} starts the last replica as a process of its own; it cannot be combined with {other.Name}");
-        if (arguments.GetValue(_typed)
-            && Given(_payload, _check, _rate, _genesis, _inProcess, _hostileClient, _occasionalClient) is { } untyped)
+        if (arguments.GetValue(_typed) && Given(_payload, _check, _rate, _genesis, _inProcess) is { } untyped)
             throw ProblemException.Usage(
                 $"--typed starts replica processes and sends its own commands in a closed loop; it cannot be combined with {untyped.Name}");
         if (arguments.GetValue(_check) && arguments.IsGiven(_payload))
             throw ProblemException.Usage("--payload sets the size of no-op commands; it cannot be combined with --check");
         if (arguments.GetValue(_check) && (Given(_rate, _clientProcesses) is { } closed))
             throw ProblemException.Usage($"--check is a closed loop in this process; it cannot be combined with {closed.Name}");
-        if (arguments.GetValue(_check) && arguments.GetValue(_owners))
-            throw ProblemException.Usage("--owners measures only a part of the clients; it cannot be combined with --check");
         if (arguments.GetValue(_rate) is not null && arguments.IsGiven(_outstanding))
             throw ProblemException.Usage(
                 "--outstanding makes a closed loop and --rate an open one; "
@@ -267,10 +234,7 @@ internal sealed class BenchCommand : HostCommand
         if (arguments.GetValue(_genesis) is null && Given([.. _credentials.All]) is { } credential)
             throw ProblemException.Usage($"{credential.Name} is for a running chain with authorities; it needs --genesis");
         Option[] ofNewCluster =
-        [
-            _killLeaderAt, _crashed, _delay, _places, _tls, _inProcess, _signers, _hostileClient, _occasionalClient, _owners, _blockBytes,
-            _cluster.Chain.Limits.Wide,
-        ];
+            [_killLeaderAt, _crashed, _delay, _places, _tls, _inProcess, _signers, _blockBytes, _cluster.Chain.Limits.Wide];
         if (arguments.GetValue(_genesis) is not null && Given([.. _cluster.All, .. ofNewCluster]) is { } unfit)
             throw ProblemException.Usage(
                 $"{unfit.Name} is only for a cluster that bench starts itself; it cannot be combined with --genesis");

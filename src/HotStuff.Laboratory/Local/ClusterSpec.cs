@@ -52,8 +52,8 @@ internal sealed record ClusterSpec
     /// <summary>Whether each replica has its keys in a signer process.</summary>
     public bool Signers { get; init; }
 
-    /// <summary>Whether each replica has an owner, and clients need the grant of one: see <see cref="LocalOwners"/>.</summary>
-    public bool Owners { get; init; }
+    /// <summary>Creates owners' keys in the directory, and returns the limits that list them; null for a chain without owners.</summary>
+    public Func<ClusterDirectory, ProtocolLimits>? CreateOwners { get; init; }
 
     /// <summary>Whether replica processes run <see cref="Counter"/> instead of the key-value store.</summary>
     public bool Typed { get; init; }
@@ -109,7 +109,7 @@ internal sealed record ClusterSpec
     public Genesis CreateFiles(ClusterDirectory directory)
     {
         Directory.CreateDirectory(directory.Root);
-        var limits = (Owners ? new LocalOwners(directory).AddTo(Limits, Replicas) : Limits) with { StateMachine = Machine };
+        var limits = (CreateOwners?.Invoke(directory) ?? Limits) with { StateMachine = Machine };
         var isOpen = limits.Authorities is null;
         var chain = new ChainOptions { Protocol = Protocol, Leaders = Leaders, Signatures = Signatures, Limits = limits, IsOpen = isOpen };
         var (genesis, keys) = KeyGenerator.Create("local", Replicas, chain, Ports.Local);

@@ -39,23 +39,19 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
         }
 
         var history = spec.Check ? new OperationLog() : null;
-        var owners = spec.Cluster.Owners ? new LocalOwners(cluster!.Directory) : null;
-        var measured = owners is null ? spec.Load : spec.Load with
-        {
-            Count = spec.MeasuredClients,
-            Owners = [.. genesis.Committee.Validators.SkipLast(1).Select(id => owners.Grant(genesis.ChainId, id.Index, "load"))],
-        };
+        await using var others = spec.Others?.Invoke(cluster!);
+        var measured = others?.MeasuredLoad() ?? spec.Load;
         await using var load = spec.ClientProcesses == 0
             ? (ILoad)await LoadRun.ConnectAsync(genesis, measured, history, cancellationToken)
             : await LoadProcesses.StartAsync(
                 spec.GenesisFile ?? cluster!.Directory.GenesisFile, measured, spec.ClientProcesses, cancellationToken);
-        await using var others = new OtherClients(spec, genesis, owners);
-        await others.ConnectAsync(cancellationToken);
+        if (others is not null)
+            await others.ConnectAsync(cancellationToken);
         return await MeasureAsync(cluster, genesis, members, load, others, history, cancellationToken);
     }
 
     private async Task<BenchOutcome> MeasureAsync(
-        IReplicaCluster? cluster, Genesis genesis, ReplicaId[] members, ILoad load, OtherClients others, OperationLog? history,
+        IReplicaCluster? cluster, Genesis genesis, ReplicaId[] members, ILoad load, IOtherClients? others, OperationLog? history,
         CancellationToken cancellation)
     {
         var observer = new ClusterObserver(genesis, spec.ByzantineReplica) { HasOthers = cluster is null };
@@ -68,13 +64,13 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
         var start = Stopwatch.GetTimestamp();
         var window = LoadWindow.Begin(LoadWindow.After(start, load.Notice), spec.Warmup, spec.Duration);
         var running = load.RunAsync(window, cancellation);
-        var beside = others.RunAsync(window, members, running, cancellation);
+        var beside = others?.RunAsync(window, members, running, cancellation);
         var atFrom = StatusAtAsync(watcher, window.From, cancellation);
         var atTo = StatusAtAsync(watcher, window.To, cancellation);
         var killing = spec.KillLeaderAt is { } at
             ? KillLeaderAsync((LocalCluster)cluster!, observer, window, at, cancellation)
             : Task.CompletedTask;
-        var all = Task.WhenAll(running, atFrom, atTo, killing, beside);
+        var all = Task.WhenAll(running, atFrom, atTo, killing, beside ?? Task.CompletedTask);
         await show(all, spec.Warmup + spec.Duration, new RateMeter(() => load.Committed).Describe);
         await all;
 
@@ -85,7 +81,7 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
         string[] uncounted = statuses.Executed is null && history is null
             ? ["no replica ran throughout, so only --check could tell whether commands are lost"]
             : [];
-        var report = Report(genesis, result, await beside, statuses, observer.IsConsistent(after)) with
+        var report = Report(genesis, result, beside is null ? null : await beside, statuses, observer.IsConsistent(after)) with
         {
             Verdict = history is null ? null : LinearizabilityVerdict.Of(history.Operations),
             ChangedSettings =
@@ -176,10 +172,9 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
         throw new ProblemException("no replica that runs became leader, so none was killed");
     }
 
-    private BenchReport Report(Genesis genesis, LoadResult result, OtherResults others, RunStatuses statuses, bool consistent)
+    private BenchReport Report(Genesis genesis, LoadResult result, OtherResults? others, RunStatuses statuses, bool consistent)
     {
-        var hasOthers = spec.GenesisFile is not null || spec.ByzantineReplica is not null || spec.HostileClient is not null
-            || spec.OccasionalClient || spec.Cluster.Owners;
+        var hasOthers = spec.GenesisFile is not null || spec.ByzantineReplica is not null || others is not null;
         var (load, isOpen) = (spec.Load, spec.Load.Rate is not null);
         var throughput = spec.RateOf(result.Measured);
         return BenchReport.Of(genesis, statuses, result.Submitted, result.Committed, hasOthers) with
@@ -202,11 +197,11 @@ internal sealed class BenchRun(BenchSpec spec, Action<string> log, ShowProgress 
             Crashed = spec.Crashed,
             KilledAtS = _killedAt,
             InProcess = spec.InProcess,
-            HostileClient = spec.HostileClient,
-            HostileBatches = others.HostileBatches,
-            HostileResponses = others.HostileResponses,
-            OccasionalCommands = others.OccasionalCommands,
-            LastOwnerRps = others.LastOwnerRps,
+            HostileClient = others?.HostileClient,
+            HostileBatches = others?.HostileBatches,
+            HostileResponses = others?.HostileResponses,
+            OccasionalCommands = others?.OccasionalCommands,
+            LastOwnerRps = others?.LastOwnerRps,
             Clients = load.Clients,
             ClientProcesses = spec.ClientProcesses,
             Arrivals = isOpen ? load.Arrivals.ToString().ToLowerInvariant() : null,
@@ -256,16 +251,10 @@ internal sealed record BenchSpec
 
     public ReplicaId? ByzantineReplica => Misbehaviour is null ? null : new ReplicaId(Cluster.Replicas - 1);
 
-    /// <summary>One of <see cref="Attack.Kinds"/>; null if all clients are honest.</summary>
-    public string? HostileClient { get; init; }
-
-    /// <summary>Whether a <see cref="Laboratory.OccasionalClient"/> runs beside the load.</summary>
-    public bool OccasionalClient { get; init; }
+    /// <summary>Creates further clients for the cluster that the benchmark has started; null for none.</summary>
+    public Func<IReplicaCluster, IOtherClients>? Others { get; init; }
 
     public bool InProcess { get; init; }
-
-    /// <summary>The number of clients that the results cover. The remaining ones belong to the last owner.</summary>
-    public int MeasuredClients => Load.Clients - (Cluster.Owners ? Load.Clients / Cluster.Replicas : 0);
 
     public double RateOf(long commands) => Math.Round(commands / Duration.TotalSeconds, 1);
 }

@@ -20,10 +20,6 @@ public sealed class BenchOptionsTests
     [InlineData(
         "--client-key is for a running chain with authorities; it needs --genesis", "--client-key", "x", "--grant", "x")]
     [InlineData("--grant is missing; --client-key gives no rights without it", "--genesis", "x", "--client-key", "x")]
-    [InlineData("--clients is '4'; with --owners it must be a multiple of 7", "--owners", "--replicas", "7")]
-    [InlineData("--replicas is '1'; allowed with --owners: 2 to 64", "--owners", "--replicas", "1")]
-    [InlineData("--client-processes is '4'; it must be at most the 3 measured clients", "--owners", "--client-processes", "4")]
-    [InlineData("--owners measures only a part of the clients; it cannot be combined with --check", "--owners", "--check")]
     public void Options_that_conflict_are_refused_in_one_line(string line, params string[] arguments)
     {
         var refused = Assert.Throws<ProblemException>(() => Read(arguments));

@@ -25,7 +25,6 @@ public sealed class CommandLineTests
     [InlineData("--outstanding is '2'; it must be at least --clients, which is 4", "bench", "--outstanding", "2", "--clients", "4")]
     [InlineData("--kill-leader-at is '9s'; it must be less than --duration, which is 5s", "bench", "--duration", "5s", "--kill-leader-at", "9s")]
     [InlineData("--batch is only for a cluster that bench starts itself; it cannot be combined with --genesis", "bench", "--genesis", "x", "--batch", "1")]
-    [InlineData("--hostile-client is only for a cluster that bench starts itself; it cannot be combined with --genesis", "bench", "--genesis", "x", "--hostile-client", "flood")]
     [InlineData("--payload sets the size of no-op commands; it cannot be combined with --check", "bench", "--check", "--payload", "8")]
     [InlineData("--typed starts replica processes and sends its own commands in a closed loop; it cannot be combined with --rate", "bench", "--typed", "--rate", "8")]
     [InlineData("--rate is '0'; allowed: a number of commands per second from 0.01 to 100000000", "bench", "--rate", "0")]

@@ -4,7 +4,7 @@ using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
 
-namespace HotStuff.Laboratory;
+namespace HotStuff.Benchmarks;
 
 /// <summary>The endless series of batches that a <see cref="HostileClient"/> sends over one connection. All commands are no-ops.</summary>
 /// <remarks>

@@ -7,7 +7,7 @@ using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.Transport;
 
-namespace HotStuff.Laboratory;
+namespace HotStuff.Benchmarks;
 
 /// <summary>
 /// A session at one gateway that can send arbitrary batches. It reads all responses, to stay connected, and verifies none.

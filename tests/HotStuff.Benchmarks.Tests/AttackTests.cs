@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace HotStuff.Host.Tests.Running;
+namespace HotStuff.Benchmarks.Tests;
 
 /// <summary>These tests run alone, because a flood takes all CPU time, and the replicas of other tests would miss their deadlines.</summary>
 [Trait("Run", "long")]
@@ -22,8 +22,8 @@ public sealed class AttackTests : IDisposable
     [InlineData("--misbehave", "flood")]
     public async Task All_honest_commands_are_answered_during_an_attack_and_only_they_are_counted(string option, string kind)
     {
-        var result = await HotStuffProcess.RunAsync(
-            RunningCluster.Bound, "bench", option, kind, "--rate", "100", "--duration", "8s", "--warmup", "2s", "--durability", "memory",
+        var result = await BenchmarksProgram.RunAsync(
+            "bench", option, kind, "--rate", "100", "--duration", "8s", "--warmup", "2s", "--durability", "memory",
             "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
 
         result.Succeeded();
@@ -39,8 +39,8 @@ public sealed class AttackTests : IDisposable
     [Fact]
     public async Task The_last_owner_has_an_equal_load_and_grants_for_its_other_clients_and_is_counted_separately()
     {
-        var result = await HotStuffProcess.RunAsync(
-            RunningCluster.Bound, "bench", "--owners", "--hostile-client", "flood", "--occasional-client", "--rate", "100",
+        var result = await BenchmarksProgram.RunAsync(
+            "bench", "--owners", "--hostile-client", "flood", "--occasional-client", "--rate", "100",
             "--duration", "6s", "--warmup", "0", "--durability", "memory", "--client-processes", "1",
             "--base-port", $"{FreePorts.BasePort()}", "--json", _directory.File("bench.json"));
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using HotStuff.Client;
 
-namespace HotStuff.Laboratory;
+namespace HotStuff.Benchmarks;
 
 /// <summary>An honest client that submits a batch now and then, so that a leader would wait in vain for its next one.</summary>
 internal sealed class OccasionalClient(HotStuffClient client, ReadOnlyMemory<byte> command, LoadWindow window) : IResultSink

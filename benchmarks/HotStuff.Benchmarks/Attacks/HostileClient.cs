@@ -6,10 +6,10 @@ using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
 
-namespace HotStuff.Laboratory;
+namespace HotStuff.Benchmarks;
 
 /// <summary>A Byzantine client of a benchmark. It runs one <see cref="Attack"/> at each gateway of the benchmark's own cluster.</summary>
-internal sealed class HostileClient(BenchSpec spec, Genesis genesis, int number, GrantedKey? grant)
+internal sealed class HostileClient(string kind, BenchSpec spec, Genesis genesis, int number, GrantedKey? grant)
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
 
@@ -51,14 +51,14 @@ internal sealed class HostileClient(BenchSpec spec, Genesis genesis, int number,
     private async Task AttackOverOneConnectionAsync(Validator gateway, ClientSigner sharedSigner, CancellationToken ending)
     {
         using var ownSigner = ClientSigner.Create(genesis.ChainId, Height.Genesis);
-        var signer = spec.HostileClient == Attack.Conflict ? sharedSigner : ownSigner;
+        var signer = kind == Attack.Conflict ? sharedSigner : ownSigner;
         await using var connection = await HostileConnection.OpenAsync(genesis, gateway, Address, signer, spec.Cluster.Tls, ending);
         var attack = new Attack(connection, genesis, signer, spec.Load.Command, _start);
         try
         {
             if (grant is not null)
                 await PresentAsync(attack.Presenting(grant), connection, ending);
-            await (spec.HostileClient == Attack.QueryFlood ? QueryAsync(connection, ending) : SendAsync(attack, connection, ending));
+            await (kind == Attack.QueryFlood ? QueryAsync(connection, ending) : SendAsync(attack, connection, ending));
         }
         finally
         {
@@ -86,11 +86,11 @@ internal sealed class HostileClient(BenchSpec spec, Genesis genesis, int number,
     private async Task SendAsync(Attack attack, HostileConnection connection, CancellationToken ending)
     {
         using var pace = new PeriodicTimer(Attack.Interval);
-        foreach (var batch in attack.Batches(spec.HostileClient!))
+        foreach (var batch in attack.Batches(kind))
         {
             await connection.SubmitAsync(batch, ending);
             Interlocked.Increment(ref _batches);
-            if (spec.HostileClient is not (Attack.Flood or Attack.SmallFlood))
+            if (kind is not (Attack.Flood or Attack.SmallFlood))
                 await pace.WaitForNextTickAsync(ending);
             else
                 await connection.PauseIfOverloadedAsync(ending);

@@ -3,7 +3,7 @@ using HotStuff.Consensus;
 using HotStuff.Crypto;
 using HotStuff.StateMachine;
 
-namespace HotStuff.Laboratory;
+namespace HotStuff.Benchmarks;
 
 /// <summary>The owners of a local cluster, one for each replica. Their authority keys are in the cluster's directory.</summary>
 internal sealed class LocalOwners(ClusterDirectory directory)
