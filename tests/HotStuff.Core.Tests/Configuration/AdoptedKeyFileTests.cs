@@ -138,6 +138,7 @@ public sealed class AdoptedKeyFileTests : IDisposable
     }
 
     [PlatformFact(Needs.Mount)]
+    [Trait("Run", "long")]
     public void In_a_folder_that_is_read_only_the_replica_continues_with_both_key_files()
     {
         var mount = _directory.File("mount");

@@ -76,6 +76,7 @@ public sealed class KeyLockTests : IDisposable
     }
 
     [PlatformFact(Needs.Mount)]
+    [Trait("Run", "long")]
     public void A_key_in_a_directory_that_is_read_only_is_used_without_a_lock_and_says_so()
     {
         var mount = _directory.File("mount");

@@ -3,6 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Configuration.Tests;
 
 /// <summary>How validators approve the next epoch, and how others follow the change.</summary>
+[Trait("Run", "long")]
 public sealed class NextEpochTests
 {
     private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) First =

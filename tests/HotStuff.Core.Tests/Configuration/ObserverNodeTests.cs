@@ -4,6 +4,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Configuration.Tests;
 
 /// <summary>Epochs with nodes that follow the chain and never vote.</summary>
+[Trait("Run", "long")]
 public sealed class ObserverNodeTests : IDisposable
 {
     private static readonly ReplicaId R4 = new(4);

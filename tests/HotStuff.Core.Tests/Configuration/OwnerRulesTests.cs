@@ -4,6 +4,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Configuration.Tests;
 
 /// <summary>Gamma edits drafts to take alpha's identity, and everybody but alpha signs whatever it gets.</summary>
+[Trait("Run", "long")]
 public sealed class OwnerRulesTests
 {
     private static readonly string[] Names = ["alpha", "beta", "delta", "gamma"];

@@ -5,6 +5,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Configuration.Tests;
 
 /// <summary>How members draft, check and approve a salvage, without any running replica.</summary>
+[Trait("Run", "long")]
 public sealed class SalvageTests
 {
     private static readonly Restored Chain = Restored.Create(ChainOptions.Default.Signatures);

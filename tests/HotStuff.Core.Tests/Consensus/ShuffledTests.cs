@@ -2,6 +2,7 @@ using CsCheck;
 
 namespace HotStuff.Consensus.Tests;
 
+[Trait("Run", "long")]
 public class ShuffledTests
 {
     private readonly Inputs _inputs = new(7);

@@ -3,6 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto.Tests;
 
 /// <summary>Commands signed by their client, and the ways in which others may tamper with them.</summary>
+[Trait("Run", "long")]
 public sealed class ClientCommandTests : IDisposable
 {
     private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain = KeyGenerator.Create("clients", 4);

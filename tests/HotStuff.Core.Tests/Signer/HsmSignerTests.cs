@@ -5,6 +5,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Signer.Tests;
 
 /// <summary>A signer whose token fails in ways that SoftHSM cannot.</summary>
+[Trait("Run", "long")]
 public sealed class HsmSignerTests : IDisposable
 {
     private readonly TestDirectory _directory = new();

@@ -7,6 +7,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Signer.Tests;
 
 /// <summary>A signer and its node, with a real connection between them.</summary>
+[Trait("Run", "long")]
 public sealed class SignerServerTests : IDisposable
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);

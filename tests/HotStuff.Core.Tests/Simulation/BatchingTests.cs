@@ -3,6 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>When leaders hold commands back. Four hosts each submit their next batch a while after the last one has run.</summary>
+[Trait("Run", "long")]
 public class BatchingTests
 {
     public static TheoryData<string> Misbehaviours => [.. Behaviours.Names];

@@ -4,6 +4,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>A replica with a wrong clock counts as faulty. It must report that, or its operator may stop another replica.</summary>
+[Trait("Run", "long")]
 public sealed class ClockDifferenceTests
 {
     [Fact]

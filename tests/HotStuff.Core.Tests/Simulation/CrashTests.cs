@@ -4,6 +4,7 @@ using static HotStuff.Consensus.Tests.Scenario;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>Crashes at every crash point, exhaustively rather than at random.</summary>
+[Trait("Run", "long")]
 public class CrashTests
 {
     private static readonly ReplicaOptions Options = DefaultOptions with { Pacemaker = WorldPlan.Pacemaker };

@@ -4,6 +4,7 @@ using static HotStuff.Consensus.Tests.Scenario;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>A change that gets no quorum is dropped, and one that is only unlucky is not.</summary>
+[Trait("Run", "long")]
 public sealed class FailingChangeTests
 {
     private readonly List<(int Replica, TimeSpan Pause)> _drops = [];

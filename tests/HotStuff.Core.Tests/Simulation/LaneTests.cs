@@ -4,6 +4,7 @@ using static HotStuff.Consensus.Tests.Scenario;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>Gateways send batches to all replicas, and proposals refer to them.</summary>
+[Trait("Run", "long")]
 public class LaneTests
 {
     private const int Batches = 40;

@@ -5,6 +5,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>In the one-round protocol, one replica's local counters or claims must not stall the others.</summary>
+[Trait("Run", "long")]
 public sealed class OneRoundTroubleTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using static HotStuff.Consensus.Tests.Scenario;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>Replicas get new disks while nothing is ordered, and vote again.</summary>
+[Trait("Run", "long")]
 public sealed class ReplacedDisksTests
 {
     internal const int Commands = 10;

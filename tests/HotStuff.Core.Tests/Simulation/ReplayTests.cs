@@ -3,6 +3,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation.Tests;
 
+[Trait("Run", "long")]
 public class ReplayTests
 {
     /// <summary>All messages sent to replica 3 in a run with view changes; the simulated keys are the same in every cluster.</summary>

@@ -4,6 +4,7 @@ using static HotStuff.Consensus.Tests.Scenario;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>Leaders by reputation among replicas that are dead or Byzantine.</summary>
+[Trait("Run", "long")]
 public class ReputationInTroubleTests
 {
     public static TheoryData<string> Protocols => [.. Scenario.Electing];

@@ -4,6 +4,7 @@ using static HotStuff.Consensus.Tests.Scenario;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>A replica whose disk was replaced by an older copy, or by nothing, does not contradict what it signed before, and comes back into the protocol.</summary>
+[Trait("Run", "long")]
 public sealed class RestoredCopyTests
 {
     public static TheoryData<string, bool> Cases

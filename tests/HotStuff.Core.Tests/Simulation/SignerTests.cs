@@ -3,6 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>Replicas whose keys are in signer processes, each with a record of its own that no crash of the replica touches.</summary>
+[Trait("Run", "long")]
 public class SignerTests
 {
     private static readonly string[] Crashes =

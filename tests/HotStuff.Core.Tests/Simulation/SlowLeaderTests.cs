@@ -4,6 +4,7 @@ using Xunit.Abstractions;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>What slow and selectively late leaders cost in virtual time, including the time to detect them.</summary>
+[Trait("Run", "long")]
 public class SlowLeaderTests(ITestOutputHelper output)
 {
     private static readonly ReplicaId Last = new(3);

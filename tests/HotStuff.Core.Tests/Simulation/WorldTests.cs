@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 
 namespace HotStuff.Simulation.Tests;
 
+[Trait("Run", "long")]
 public class WorldTests(ITestOutputHelper output)
 {
     public static TheoryData<string> Protocols => [.. ProtocolRules.Names];

@@ -1,5 +1,6 @@
 namespace HotStuff.StateMachine.Tests;
 
+[Trait("Run", "long")]
 public sealed class EntryTableTests
 {
     [Theory]

@@ -4,6 +4,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.StateMachine.Tests;
 
+[Trait("Run", "long")]
 public sealed class ReplicatedStateTests
 {
     private static readonly ProtocolLimits Limits = LimitsOf(Formats.Default);

@@ -4,6 +4,7 @@ using HotStuff.Consensus;
 namespace HotStuff.StateMachine.Tests;
 
 /// <summary>Beta is hostile to alpha, on a chain of the key-value store. A signature is a digest of key and message.</summary>
+[Trait("Run", "long")]
 public sealed class SeparateAuthoritiesTests
 {
     private const int Alpha = 1;

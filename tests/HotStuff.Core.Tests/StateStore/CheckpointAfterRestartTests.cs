@@ -2,6 +2,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.StateStore.Tests;
 
+[Trait("Run", "long")]
 public sealed class CheckpointAfterRestartTests : IDisposable
 {
     private const int Keys = 2_000;

@@ -5,6 +5,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.StateStore.Tests;
 
 /// <summary>The cost of a scan on disk must not grow with the number of deleted keys, wherever their tombstones are.</summary>
+[Trait("Run", "long")]
 public sealed class DeletedKeysTests : IDisposable
 {
     private const int Rows = 20_000;

@@ -3,6 +3,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.StateStore.Tests;
 
 /// <summary>Counts what commands on a state on disk make its database read and write.</summary>
+[Trait("Run", "long")]
 public sealed class DiskCostTests
 {
     [Theory]

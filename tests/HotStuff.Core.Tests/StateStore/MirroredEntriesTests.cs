@@ -2,6 +2,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.StateStore.Tests;
 
+[Trait("Run", "long")]
 public sealed class MirroredEntriesTests : IDisposable
 {
     private readonly IEntryDatabase _database = new MemoryDisk().Open("live");

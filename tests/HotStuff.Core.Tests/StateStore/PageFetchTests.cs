@@ -3,6 +3,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.StateStore.Tests;
 
+[Trait("Run", "long")]
 public sealed class PageFetchTests : IDisposable
 {
     private const int Entries = 3_000;

@@ -4,6 +4,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.StateStore.Tests;
 
+[Trait("Run", "long")]
 public sealed class StoredStateTests : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();

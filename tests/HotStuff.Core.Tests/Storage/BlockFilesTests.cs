@@ -3,6 +3,7 @@ using static HotStuff.Storage.Tests.Chains;
 
 namespace HotStuff.Storage.Tests;
 
+[Trait("Run", "long")]
 public sealed class BlockFilesTests : IDisposable
 {
     private const int Large = 100_000;

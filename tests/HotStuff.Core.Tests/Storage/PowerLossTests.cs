@@ -3,6 +3,7 @@ using static HotStuff.Storage.Tests.Chains;
 namespace HotStuff.Storage.Tests;
 
 /// <summary>The disk's content at any moment. A power failure loses everything else.</summary>
+[Trait("Run", "long")]
 public sealed class PowerLossTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("hotstuff-power-").FullName;

@@ -5,6 +5,7 @@ using static HotStuff.Storage.Tests.Chains;
 
 namespace HotStuff.Storage.Tests;
 
+[Trait("Run", "long")]
 public sealed class RocksDbStoreWithoutFsyncTests() : RocksDbStoreTests(withFsync: false)
 {
     [Fact]

@@ -9,6 +9,7 @@ namespace HotStuff.Storage.Tests;
 /// Synced writes survive, whatever a power failure does to the rest. A copy of the files stands for the disk, and damage in RocksDB's log
 /// stands for writes that never reached it.
 /// </summary>
+[Trait("Run", "long")]
 public sealed class RocksDbStoreWithFsyncTests() : RocksDbStoreTests(withFsync: true)
 {
     private const string Batches = "batches.flushed";

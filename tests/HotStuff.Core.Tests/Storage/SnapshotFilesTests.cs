@@ -286,6 +286,7 @@ public sealed class SnapshotFilesTests : SnapshotContract, IDisposable
     }
 
     [PlatformFact(Needs.Mount)]
+    [Trait("Run", "long")]
     public void A_full_disk_gives_a_one_line_error_and_keeps_existing_snapshots()
     {
         using var disk = SmallDisk.Mount(Path.Combine(_directory, "mount"), "256k");

@@ -4,6 +4,7 @@ using static HotStuff.Sync.Tests.CatchUpRun;
 namespace HotStuff.Sync.Tests;
 
 /// <summary>Peer 1 is faulty, and is asked first. It must not set the pace of a catch-up, or keep it from ending.</summary>
+[Trait("Run", "long")]
 public sealed class CatchUpPaceTests
 {
     private static readonly TimeSpan Timeout = CatchUpRun.Timeout;

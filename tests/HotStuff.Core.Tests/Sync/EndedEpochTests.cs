@@ -3,6 +3,7 @@ using static HotStuff.Sync.Tests.CatchUpRun;
 namespace HotStuff.Sync.Tests;
 
 /// <summary>Epoch 0 ends at height 400. The honest peers 1 and 2 have a checkpoint at 300, and peer 3 offers a higher one.</summary>
+[Trait("Run", "long")]
 public sealed class EndedEpochTests
 {
     private readonly CatchUpRun _run = new();

@@ -9,6 +9,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Transport.Tests;
 
 /// <summary>Complete handshakes between a caller and a replica.</summary>
+[Trait("Run", "long")]
 public sealed class ReplicaTlsTests
 {
     private static readonly TestChain Chain = TestChain.Of(4);

@@ -4,6 +4,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Tests;
 
 /// <summary>Each batch acknowledges the results that its client has, and replicas forget only those.</summary>
+[Trait("Run", "long")]
 public sealed class AcknowledgedResultsTests
 {
     private static readonly byte[] Command = new byte[1];

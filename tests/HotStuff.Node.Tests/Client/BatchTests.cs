@@ -10,6 +10,7 @@ namespace HotStuff.Client.Tests;
 public sealed class SignedBatchTests() : BatchTests(isSigned: true);
 
 /// <summary>The tests on a chain whose clients do not sign, as in data format 1.</summary>
+[Trait("Run", "long")]
 public sealed class UnsignedBatchTests() : BatchTests(isSigned: false);
 
 public abstract class BatchTests(bool isSigned)

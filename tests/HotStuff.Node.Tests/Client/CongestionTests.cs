@@ -4,6 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Client.Tests;
 
+[Trait("Run", "long")]
 public sealed class CongestionTests
 {
     private const int Large = 60_000;

@@ -5,6 +5,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Tests;
 
 /// <summary>Status requests when replicas claim a later epoch, and its proof is late.</summary>
+[Trait("Run", "long")]
 public sealed class CurrentEpochTests
 {
     // Polling advances the clock by this step, which cannot add up to half of the timeout.

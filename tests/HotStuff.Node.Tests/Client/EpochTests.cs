@@ -5,6 +5,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Tests;
 
 /// <summary>The tests on a chain whose clients sign their commands.</summary>
+[Trait("Run", "long")]
 public sealed class SignedEpochTests() : EpochTests(isSigned: true);
 
 /// <summary>The tests on a chain whose clients do not sign, as in data format 1.</summary>

@@ -6,6 +6,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Tests;
 
 /// <summary>Replicas evict the sessions that were idle the longest. Clients still continue, and their commands run once.</summary>
+[Trait("Run", "long")]
 public sealed class IdleSessionTests
 {
     private static readonly byte[] Command = "put a 1"u8.ToArray();

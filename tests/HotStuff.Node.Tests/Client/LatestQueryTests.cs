@@ -10,6 +10,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Client.Tests;
 
 /// <summary>Linearizable queries, which need no block.</summary>
+[Trait("Run", "long")]
 public sealed class LatestQueryTests
 {
     private static readonly byte[] Query = "get a"u8.ToArray();

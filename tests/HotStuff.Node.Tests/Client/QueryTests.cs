@@ -7,6 +7,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Tests;
 
 /// <summary>The tests on a chain whose clients sign their commands.</summary>
+[Trait("Run", "long")]
 public sealed class SignedQueryTests() : QueryTests(isSigned: true)
 {
     [Theory]
@@ -24,6 +25,7 @@ public sealed class SignedQueryTests() : QueryTests(isSigned: true)
 }
 
 /// <summary>The tests on a chain whose clients do not sign, as in data format 1.</summary>
+[Trait("Run", "long")]
 public sealed class UnsignedQueryTests() : QueryTests(isSigned: false);
 
 public abstract class QueryTests(bool isSigned)

@@ -7,6 +7,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Tests;
 
 /// <summary>Valid and invalid receipts.</summary>
+[Trait("Run", "long")]
 public sealed class ReceiptTests
 {
     private static readonly byte[] Command = "put a 1"u8.ToArray();

@@ -10,6 +10,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Tests;
 
 /// <summary>Receipts of commands that are in flight together.</summary>
+[Trait("Run", "long")]
 public sealed class ReceiptsUnderLoadTests
 {
     private static readonly Height At = new(3);

@@ -7,6 +7,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Tests;
 
 /// <summary>Parties that keep their original genesis file while the chain changes its epochs, and loses some.</summary>
+[Trait("Run", "long")]
 public sealed class RememberedEpochsTests : IAsyncLifetime, IDisposable
 {
     private static readonly byte[] Command = "put a 1"u8.ToArray();

@@ -5,9 +5,11 @@ using HotStuff.Consensus;
 namespace HotStuff.Client.Tests;
 
 /// <summary>The tests on a chain whose clients sign their commands.</summary>
+[Trait("Run", "long")]
 public sealed class SignedResendTests() : ResendTests(isSigned: true);
 
 /// <summary>The tests on a chain whose clients do not sign, as in data format 1.</summary>
+[Trait("Run", "long")]
 public sealed class UnsignedResendTests() : ResendTests(isSigned: false);
 
 public abstract class ResendTests(bool isSigned)

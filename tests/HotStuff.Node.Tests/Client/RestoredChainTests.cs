@@ -5,6 +5,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Tests;
 
 /// <summary>Some replicas are in a history that was lost or only rehearsed.</summary>
+[Trait("Run", "long")]
 public sealed class RestoredChainTests : IAsyncLifetime
 {
     private static readonly byte[] Command = "put a 1"u8.ToArray();

@@ -9,6 +9,7 @@ namespace HotStuff.Client.Tests;
 public sealed class SignedResultTests() : ResultTests(isSigned: true);
 
 /// <summary>The tests on a chain whose clients do not sign, as in data format 1.</summary>
+[Trait("Run", "long")]
 public sealed class UnsignedResultTests() : ResultTests(isSigned: false);
 
 public abstract class ResultTests(bool isSigned)

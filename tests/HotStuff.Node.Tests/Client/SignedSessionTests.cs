@@ -4,6 +4,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Client.Tests;
 
 /// <summary>Behaviour that is specific to clients that sign their commands.</summary>
+[Trait("Run", "long")]
 public sealed class SignedSessionTests
 {
     private static readonly byte[] Command = "put a 1"u8.ToArray();

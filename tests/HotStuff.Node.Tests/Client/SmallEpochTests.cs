@@ -10,6 +10,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Tests;
 
 /// <summary>With two or three validators f is 0. But the chain may have grown since, and a liar may hide that.</summary>
+[Trait("Run", "long")]
 public sealed class SmallEpochTests
 {
     private static readonly byte[] Request = "a"u8.ToArray();

@@ -8,6 +8,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Tests;
 
 /// <summary>The tests on a chain whose clients sign their commands.</summary>
+[Trait("Run", "long")]
 public sealed class SignedStateProofTests() : StateProofTests(isSigned: true)
 {
     [Fact]
@@ -25,6 +26,7 @@ public sealed class SignedStateProofTests() : StateProofTests(isSigned: true)
 }
 
 /// <summary>The tests on a chain whose clients do not sign, as in data format 1.</summary>
+[Trait("Run", "long")]
 public sealed class UnsignedStateProofTests() : StateProofTests(isSigned: false);
 
 /// <summary>Proofs of a key's value at a checkpoint.</summary>

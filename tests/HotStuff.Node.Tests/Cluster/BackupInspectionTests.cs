@@ -5,6 +5,7 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster.Tests;
 
 [Collection(nameof(RecordedChain))]
+[Trait("Run", "long")]
 public sealed class BackupInspectionTests(RecordedChain chain)
 {
     [Theory]

@@ -5,6 +5,7 @@ using HotStuff.Typed;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Scenarios with a replica that the test has marked as Byzantine.</summary>
+[Trait("Run", "long")]
 public sealed class ByzantineScenarioTests : ClusterScenarios
 {
     public static TheoryData<string> Protocols => [.. ProtocolRules.Names];

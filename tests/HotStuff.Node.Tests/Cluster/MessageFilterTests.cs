@@ -3,6 +3,7 @@ using Kind = HotStuff.TestKit.ReplicaMessageKind;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>The filters that docs/start/testkit.md describes.</summary>
+[Trait("Run", "long")]
 public sealed class MessageFilterTests : ClusterScenarios
 {
     [Fact]

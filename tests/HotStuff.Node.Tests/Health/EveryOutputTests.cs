@@ -12,6 +12,7 @@ using static HotStuff.Client.ReplicaCondition;
 namespace HotStuff.Web.Tests;
 
 /// <summary>For each code, all outputs of replica 1 of four say the same.</summary>
+[Trait("Run", "long")]
 public sealed class EveryOutputTests : Akka.TestKit.Xunit2.TestKit
 {
     private static readonly NamedRequest Pay = new(CallKind.Command, "Pay", "beta", new Height(22));

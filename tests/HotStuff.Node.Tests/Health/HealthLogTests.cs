@@ -4,6 +4,7 @@ using static HotStuff.Client.ReplicaCondition;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>The reasons that <c>/readyz</c> reports are also logged, for later analysis.</summary>
+[Trait("Run", "long")]
 public sealed class HealthLogTests : Akka.TestKit.Xunit2.TestKit
 {
     private static readonly Finding[] Late = [new(WrongClock, -15)];

@@ -14,6 +14,7 @@ namespace HotStuff.Hosting.Tests;
 
 /// <summary>A grant's end is reported early, and its renewal needs no restart.</summary>
 [Collection(nameof(Alone))]
+[Trait("Run", "long")]
 public sealed class GrantTests : IDisposable
 {
     private const string Revoked =

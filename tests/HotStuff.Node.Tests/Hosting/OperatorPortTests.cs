@@ -13,6 +13,7 @@ namespace HotStuff.Hosting.Tests;
 
 /// <summary>Operator commands for a replica inside an application.</summary>
 [Collection(nameof(Alone))]
+[Trait("Run", "long")]
 public sealed class OperatorPortTests : IDisposable
 {
     private readonly TestChain _chain = new();

@@ -9,6 +9,7 @@ namespace HotStuff.Hosting.Tests;
 
 /// <summary>A host with a replica and a client, from its start to its end.</summary>
 [Collection(nameof(Alone))]
+[Trait("Run", "long")]
 public sealed class RunningHostTests : IDisposable
 {
     private readonly TestChain _chain = new();

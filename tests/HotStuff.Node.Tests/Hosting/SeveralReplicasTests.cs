@@ -5,6 +5,7 @@ namespace HotStuff.Hosting.Tests;
 
 /// <summary>Four replicas in one process, each in a host of its own.</summary>
 [Collection(nameof(Alone))]
+[Trait("Run", "long")]
 public sealed class SeveralReplicasTests : IDisposable
 {
     private readonly TestChain _chain = new(replicas: 4);

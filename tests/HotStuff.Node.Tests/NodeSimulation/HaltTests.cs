@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 namespace HotStuff.NodeSimulation.Tests;
 
 /// <summary>A chain with the default timeouts that has lacked a quorum for a minute, while a command waits.</summary>
+[Trait("Run", "long")]
 public sealed class HaltTests(ITestOutputHelper output)
 {
     [Fact]

@@ -5,6 +5,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Operator.Tests;
 
 /// <summary>Commands over real connections.</summary>
+[Trait("Run", "long")]
 public sealed class CommandHostTests
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);

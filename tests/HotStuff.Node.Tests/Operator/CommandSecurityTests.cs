@@ -7,6 +7,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Operator.Tests;
 
 /// <summary>Commands over TLS, with certificates on both sides.</summary>
+[Trait("Run", "long")]
 public sealed class CommandSecurityTests : IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("hotstuff-tls-").FullName;

@@ -5,6 +5,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Operator.Tests;
 
 /// <summary>How operators change the epoch through a node.</summary>
+[Trait("Run", "long")]
 public sealed class EpochPaletteTests : PaletteTest, IDisposable
 {
     private readonly string _directory = Directory.CreateTempSubdirectory("hotstuff-epochs-").FullName;

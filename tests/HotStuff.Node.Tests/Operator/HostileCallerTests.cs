@@ -6,6 +6,7 @@ using CsCheck;
 namespace HotStuff.Operator.Tests;
 
 /// <summary>Hostile input closes its own connection and affects nothing else.</summary>
+[Trait("Run", "long")]
 public sealed class HostileCallerTests : IAsyncLifetime
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);

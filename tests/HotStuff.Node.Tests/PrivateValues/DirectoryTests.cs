@@ -1,6 +1,7 @@
 namespace HotStuff.PrivateValues.Tests;
 
 /// <summary>What happens to the directories that a host has used before its settings changed, and to those of its copies.</summary>
+[Trait("Run", "long")]
 public sealed class DirectoryTests : IAsyncLifetime
 {
     private const string Chain = "0123456789abcdef";

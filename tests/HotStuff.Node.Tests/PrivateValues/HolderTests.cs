@@ -5,6 +5,7 @@ using HotStuff.Typed;
 namespace HotStuff.PrivateValues.Tests;
 
 /// <summary>What a member's files hold after faults, and beside a hostile member.</summary>
+[Trait("Run", "long")]
 public sealed class HolderTests : IAsyncLifetime
 {
     private const int Large = 600_000;

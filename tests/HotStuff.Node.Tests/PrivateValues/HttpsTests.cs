@@ -3,6 +3,7 @@ using System.Net;
 namespace HotStuff.PrivateValues.Tests;
 
 /// <summary>What the simulator's links replace.</summary>
+[Trait("Run", "long")]
 public sealed class HttpsTests
 {
     [Fact]

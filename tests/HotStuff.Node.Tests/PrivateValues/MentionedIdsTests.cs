@@ -3,6 +3,7 @@ using System.Text.Json;
 
 namespace HotStuff.PrivateValues.Tests;
 
+[Trait("Run", "long")]
 public sealed class MentionedIdsTests
 {
     [Fact]

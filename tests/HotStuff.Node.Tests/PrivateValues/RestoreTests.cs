@@ -3,6 +3,7 @@ using HotStuff.Typed;
 namespace HotStuff.PrivateValues.Tests;
 
 /// <summary>What the hosts keep, delete and take back when the chain goes back in time.</summary>
+[Trait("Run", "long")]
 public sealed class RestoreTests : IAsyncLifetime
 {
     private readonly ValueWorld _world = new();

@@ -1,5 +1,6 @@
 namespace HotStuff.PrivateValues.Tests;
 
+[Trait("Run", "long")]
 public sealed class SlowHolderTests
 {
     [Theory]

@@ -1,6 +1,7 @@
 namespace HotStuff.PrivateValues.Tests;
 
 /// <summary>What a subscriber is told of its member's values, step by step.</summary>
+[Trait("Run", "long")]
 public sealed class ValueNewsTests : IAsyncLifetime
 {
     private readonly ValueWorld _world = new();

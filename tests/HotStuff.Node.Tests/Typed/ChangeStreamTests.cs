@@ -6,6 +6,7 @@ using HotStuff.Hosting;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class ChangeStreamTests
 {
     private readonly InMemoryClient _chain = new(new Old.Shop());

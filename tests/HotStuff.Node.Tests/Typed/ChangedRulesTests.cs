@@ -10,6 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace HotStuff.Typed.Tests;
 
 /// <summary>A replay of stored blocks with other rules, on a replica and offline.</summary>
+[Trait("Run", "long")]
 public sealed class ChangedRulesTests : IDisposable
 {
     private const string Differs = "has other results or rows than when it was first executed";

@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Builder;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class CopyTests
 {
     // Three pages.

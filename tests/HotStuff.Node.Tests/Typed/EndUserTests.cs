@@ -10,6 +10,7 @@ using static HotStuff.Typed.Tests.UsersHost;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class EndUserTests
 {
     private const string Entra = """ "iss":"https://login.microsoftonline.com/9188040d/v2.0","tid":"9188040d","ver":"2.0","azp":"shop-web" """;

@@ -3,6 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Typed.Tests;
 
 /// <summary>A block of <see cref="Rents"/> is full after about 30 rows of 1,000 letters.</summary>
+[Trait("Run", "long")]
 public sealed class FullBlockTests
 {
     private static readonly ClientGrant Alpha = Machines.Grant("api", authority: 1);

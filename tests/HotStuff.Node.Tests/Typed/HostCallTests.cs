@@ -13,6 +13,7 @@ using static HotStuff.Typed.Tests.UsersHost;
 namespace HotStuff.Typed.Tests;
 
 /// <summary>Which code of a host acts for which caller.</summary>
+[Trait("Run", "long")]
 public sealed class HostCallTests
 {
     private static readonly string Ann = TokenOf("""{"iss":"staff","sub":"ann"}""");

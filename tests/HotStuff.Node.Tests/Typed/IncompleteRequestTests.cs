@@ -6,6 +6,7 @@ using HotStuff.Typed.Tests.Recorded;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class IncompleteRequestTests
 {
     [Theory]

@@ -2,6 +2,7 @@ using System.Text;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class LargeChangeTests
 {
     private static readonly ClientGrant Clerk = Machines.Grant("clerk", ClientRights.Read);

@@ -4,6 +4,7 @@ using System.Text.Json;
 namespace HotStuff.Typed.Tests;
 
 /// <summary><see cref="TableIndex.Many"/> and filtered pages. <see cref="TableModelTests"/> compares both with a scan.</summary>
+[Trait("Run", "long")]
 public sealed class ManyKeysTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class OperationBudgetTests
 {
     private const string Exceeded = "needs more than 20 table operations";

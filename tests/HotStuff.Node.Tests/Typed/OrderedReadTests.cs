@@ -5,6 +5,7 @@ using static HotStuff.StateMachine.CommandStatus;
 namespace HotStuff.Typed.Tests;
 
 /// <summary>From typed format 4, the response to an ordered read is only sent.</summary>
+[Trait("Run", "long")]
 public sealed class OrderedReadTests
 {
     private const int Fails = -1;

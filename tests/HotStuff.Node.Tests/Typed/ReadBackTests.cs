@@ -11,6 +11,7 @@ using Google.Protobuf;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class ReadBackTests
 {
     internal static readonly Comparer<int> Descending = Comparer<int>.Create((one, other) => other.CompareTo(one));

@@ -5,6 +5,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Typed.Tests;
 
 /// <summary>What a replica concludes at its start from the request during which its last process ended.</summary>
+[Trait("Run", "long")]
 public sealed class ReadBanTests : IDisposable
 {
     private static readonly ClientGrant Alpha = Machines.Grant("app", authority: 1);

@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 namespace HotStuff.Typed.Tests;
 
 /// <summary>Reads in flight delay commands: queries those of their own client, and ordered reads those of all members.</summary>
+[Trait("Run", "long")]
 public sealed class ReadWindowTests
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

@@ -14,6 +14,7 @@ using Microsoft.CodeAnalysis.Diagnostics;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class RequestIdTests
 {
     private static readonly string[] TextsOfRelease07 =

@@ -8,6 +8,7 @@ using static HotStuff.Typed.Tests.Machines;
 namespace HotStuff.Typed.Tests;
 
 /// <summary>The room for request ids from typed format 3, and their expiry.</summary>
+[Trait("Run", "long")]
 public sealed class ResponseQuotaTests
 {
     internal const int Quota = 64 * 1024;

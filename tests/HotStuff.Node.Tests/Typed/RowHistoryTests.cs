@@ -5,6 +5,7 @@ using HotStuff.Operator;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class RowHistoryTests
 {
     [Theory]

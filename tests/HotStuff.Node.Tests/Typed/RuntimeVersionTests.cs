@@ -7,6 +7,7 @@ using System.Text.Json.Serialization;
 namespace HotStuff.Typed.Tests;
 
 /// <summary>JSON that .NET 11 reads or writes unlike .NET 10. The formats that have run on .NET 10 keep its results.</summary>
+[Trait("Run", "long")]
 public sealed class RuntimeVersionTests
 {
     internal const string Long = "2.9802322387695312E-08";

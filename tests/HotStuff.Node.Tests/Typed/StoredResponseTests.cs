@@ -4,6 +4,7 @@ using static HotStuff.Typed.Tests.Machines;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class StoredResponseTests
 {
     private const int MaxBytes = 256 * 1024;

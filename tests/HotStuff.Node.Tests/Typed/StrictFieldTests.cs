@@ -30,6 +30,7 @@ public sealed record Offer(decimal Price, DayOfWeek Day) : ICommand;
 public sealed record Filter(string Item, long Cents);
 
 /// <summary>Requests in forms and query strings.</summary>
+[Trait("Run", "long")]
 public sealed class StrictFieldTests
 {
     private const string Valid = "item=tea&cents=100&count=2&until=2027-01-01T10:00:00Z&isGift=true";

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace HotStuff.Typed.Tests;
 
 /// <summary>A host without AddStrictJson.</summary>
+[Trait("Run", "long")]
 public sealed class StrictRequestTests
 {
     private const string Valid = """{"to":{"street":"a","floor":1},"size":{"item1":2,"item2":3},"tags":["x"],"days":["2027-01-01T10:00:00Z"],"cents":4}""";

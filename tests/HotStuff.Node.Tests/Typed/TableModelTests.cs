@@ -3,6 +3,7 @@ using static HotStuff.Typed.Tests.ModelKeys;
 namespace HotStuff.Typed.Tests;
 
 /// <summary>Runs seeded random operations on a table with indexes, and on a dictionary that LINQ filters and sorts.</summary>
+[Trait("Run", "long")]
 public sealed class TableModelTests
 {
     private interface IRun

@@ -3,6 +3,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class TestClusterChainTests
 {
     [Fact]

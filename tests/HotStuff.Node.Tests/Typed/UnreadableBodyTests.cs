@@ -9,6 +9,7 @@ using Microsoft.AspNetCore.Mvc;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class UnreadableBodyTests
 {
     private const string Valid = """{"tender":{"number":"4","type":"card"},"items":["tea"],"tags":{"a":["b"]},"notes":[null]}""";

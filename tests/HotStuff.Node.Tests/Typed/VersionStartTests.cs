@@ -3,6 +3,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Typed.Tests;
 
 /// <summary>New indexes and migrations, which typed format 3 spreads over many blocks.</summary>
+[Trait("Run", "long")]
 public sealed class VersionStartTests
 {
     [Fact]

@@ -11,6 +11,7 @@ using static HotStuff.Typed.Tests.UsersHost;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class WebAccessTests : IDisposable
 {
     private static readonly string Eve = TokenOf("""{"iss":"staff","sub":"eve"}""");

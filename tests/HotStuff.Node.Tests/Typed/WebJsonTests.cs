@@ -6,6 +6,7 @@ using Microsoft.AspNetCore.Builder;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed partial class WebJsonTests
 {
     private const string Valid = """{"size":"Large","at":"2027-03-01T10:00:00Z","cents":7}""";

@@ -6,6 +6,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Web.Tests;
 
 /// <summary>The API for reading a node's state.</summary>
+[Trait("Run", "long")]
 public sealed class ApiTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 namespace HotStuff.Web.Tests;
 
 /// <summary>Callers that open connections and stay silent, or keep them busy.</summary>
+[Trait("Run", "long")]
 public sealed class ConnectionTests
 {
     [Fact]

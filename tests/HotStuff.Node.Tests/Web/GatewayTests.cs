@@ -7,6 +7,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Web.Tests;
 
 /// <summary>Commands over HTTP.</summary>
+[Trait("Run", "long")]
 public sealed class GatewayTests
 {
     [Fact]

@@ -7,6 +7,7 @@ using HotStuff.Transport;
 namespace HotStuff.Web.Tests;
 
 /// <summary>The port with a certificate.</summary>
+[Trait("Run", "long")]
 public sealed class HttpsTests : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("hotstuff-https-");

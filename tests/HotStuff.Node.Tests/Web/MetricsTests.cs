@@ -6,6 +6,7 @@ using HotStuff.Transport;
 namespace HotStuff.Web.Tests;
 
 /// <summary>The metrics that dashboards collect.</summary>
+[Trait("Run", "long")]
 public sealed partial class MetricsTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using System.Text;
 namespace HotStuff.Web.Tests;
 
 /// <summary>Health as load balancers and orchestrators ask for it.</summary>
+[Trait("Run", "long")]
 public sealed class ProbeTests
 {
     [Theory]

@@ -3,6 +3,7 @@ using System.Net;
 namespace HotStuff.Web.Tests;
 
 /// <summary>The status of a PUT says whether the key had a value when the write was executed.</summary>
+[Trait("Run", "long")]
 public sealed class PutStatusTests
 {
     private const string Uncertain = "X-HotStuff-Uncertain-Status";

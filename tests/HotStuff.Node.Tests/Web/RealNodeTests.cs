@@ -7,6 +7,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Web.Tests;
 
 /// <summary>A real replica behind the server, in a chain of one.</summary>
+[Trait("Run", "long")]
 public sealed class RealNodeTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Host.Tests;
 
 /// <summary>Runs the generated <c>install</c> in a temporary folder, with shell functions in place of the system's commands.</summary>
+[Trait("Run", "long"), Trait("Stage", "manual")]
 public sealed class InstallScriptTests : IDisposable
 {
     private const string Volume = "/srv/volume";

@@ -89,6 +89,7 @@ public sealed class MachineNameTests : IDisposable
     public void Any_class_has_a_valid_name_that_never_changes(Type machine, string name) => Assert.Equal(name, Consensus.MachineNames.Of(machine));
 
     [Fact]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public async Task A_renamed_class_is_told_the_line_that_lets_it_start()
     {
         await KeygenAsync($"--machine {new Shop().StateMachineName} --state-machine-version 1");

@@ -6,6 +6,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Host.Tests;
 
+[Trait("Run", "long"), Trait("Stage", "manual")]
 public sealed class MeasuringTests
 {
     private static readonly Genesis Chain = KeyGenerator.Create("test", 4).Genesis;

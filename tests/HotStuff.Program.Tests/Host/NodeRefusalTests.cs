@@ -18,6 +18,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public async Task An_unknown_key_in_the_configuration_is_reported()
     {
         await File.WriteAllTextAsync(_directory.File("node.conf"), "hotstuff { durabilty = os }");
@@ -64,6 +65,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
 
     [PlatformFact(Needs.Unix)]
     [UnsupportedOSPlatform("windows")]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public async Task A_key_file_that_others_may_read_is_refused()
     {
         File.SetUnixFileMode(_directory.File("replica-0.key"), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead);
@@ -190,6 +192,7 @@ public sealed class NodeRefusalTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public async Task A_key_file_of_another_chain_is_refused()
     {
         using var other = new TemporaryDirectory();

@@ -12,6 +12,7 @@ using k8s.Models;
 namespace HotStuff.Host.Tests;
 
 /// <summary>The files of <c>hotstuff provision</c> fit together. <see cref="Running.ProductionPageTests"/> runs them.</summary>
+[Trait("Run", "long"), Trait("Stage", "manual")]
 public sealed class ProvisionTests : IDisposable
 {
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";

@@ -17,6 +17,7 @@ public sealed class SharedReceiptTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public void The_library_gives_each_verdict_and_its_cause() =>
         Assert.All(_cases, (one, i) => AssertVerdict(one, LibrarySays(Write(one, i))));
 
@@ -40,6 +41,7 @@ public sealed class SharedReceiptTests : IDisposable
     }
 
     [NodeFact]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public async Task The_JavaScript_verifier_gives_each_verdict_and_its_cause()
     {
         var said = await NodeSaysAsync([.. _cases.Select(Write)]);

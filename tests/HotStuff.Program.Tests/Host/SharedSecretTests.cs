@@ -8,6 +8,7 @@ namespace HotStuff.Host.Tests;
 /// A secret that belongs to root, as Kubernetes and systemd mount it. Each node has a user of its own, and reads the secret as a member of
 /// its group.
 /// </summary>
+[Trait("Run", "long"), Trait("Stage", "manual")]
 public sealed class SharedSecretTests : IDisposable
 {
     private const int Group = 64_000;

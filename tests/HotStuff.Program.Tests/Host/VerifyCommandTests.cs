@@ -106,6 +106,7 @@ public sealed class VerifyCommandTests
     }
 
     [NodeFact]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public async Task Both_verifiers_reject_a_receipt_with_a_duplicate_key()
     {
         using var directory = new TemporaryDirectory();
@@ -128,6 +129,7 @@ public sealed class VerifyCommandTests
     }
 
     [NodeFact]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public async Task The_sample_verifier_reads_a_receipt_as_the_chain_names_its_state_machine()
     {
         using var directory = new TemporaryDirectory();

@@ -2,6 +2,7 @@ namespace HotStuff.Released.Tests;
 
 /// <summary>What browsers, scripts and probes ask a node for.</summary>
 [Collection(nameof(SingleNodeTests))]
+[Trait("Run", "long"), Trait("Stage", "manual")]
 public sealed class HttpTests(SingleNode node)
 {
     private static readonly string[] Events = ["node", "blocks", "frame"];

@@ -6,6 +6,7 @@ namespace HotStuff.Released.Tests;
 
 /// <summary>What dashboards, alerts and collectors know by name.</summary>
 [Collection(nameof(SingleNodeTests))]
+[Trait("Run", "long"), Trait("Stage", "manual")]
 public sealed partial class MetricsTests(SingleNode node)
 {
     private const RegexOptions Options = RegexOptions.Multiline | RegexOptions.ExplicitCapture;

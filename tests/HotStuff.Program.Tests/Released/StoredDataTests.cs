@@ -18,6 +18,7 @@ namespace HotStuff.Released.Tests;
 
 /// <summary>Opens the files that released versions wrote: keys, genesis files, settings and the data of whole chains.</summary>
 [Collection(StoredFiles.FixedPorts)]
+[Trait("Run", "long")]
 public sealed class StoredDataTests : IAsyncLifetime
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);

@@ -12,6 +12,7 @@ namespace HotStuff.Released.Tests;
 /// backups are compressed. In format 8, the restore was offline and gave up an epoch, and the copies have checksums.
 /// </remarks>
 [Collection(StoredFiles.FixedPorts)]
+[Trait("Run", "long")]
 public sealed class StoredHistoryTests : IDisposable
 {
     private const string Entries = "rows entries -n 1000";

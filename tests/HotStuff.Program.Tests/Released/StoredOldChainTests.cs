@@ -14,6 +14,7 @@ namespace HotStuff.Released.Tests;
 /// Each archive has later commands than its backup. The typed chains have run a retry, a refusal and a timer in each of their formats,
 /// and the backup of <c>typed-formats-1-to-4</c> was taken in format 2.
 /// </remarks>
+[Trait("Run", "long")]
 public sealed class StoredOldChainTests : IAsyncLifetime
 {
     private readonly TemporaryDirectory _files = new();

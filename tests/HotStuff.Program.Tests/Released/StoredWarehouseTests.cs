@@ -17,6 +17,7 @@ namespace HotStuff.Released.Tests;
 /// block, and one parcel needed exactly the budget of table operations.
 /// </remarks>
 [Collection(StoredFiles.FixedPorts)]
+[Trait("Run", "long")]
 public sealed class StoredWarehouseTests : IAsyncLifetime
 {
     private const string Differs = "has other results or rows than when it was first executed";

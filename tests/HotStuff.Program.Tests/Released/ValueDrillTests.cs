@@ -23,10 +23,12 @@ public sealed class ValueDrillTests : IDisposable
     public void Dispose() => _files.Dispose();
 
     [Fact]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public void A_drill_without_directories_says_how_many_values_the_copies_lack() =>
         Assert.Contains("refers to 9 private values, and backups and archives contain none. To check", Drill([]), StringComparison.Ordinal);
 
     [Fact]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public void A_drill_checks_each_member_whose_directory_it_has_although_the_host_holds_the_lock()
     {
         using var held = File.Open($"{PathOf("alpha")}/lock", FileMode.Open, FileAccess.ReadWrite, FileShare.None);
@@ -65,6 +67,7 @@ public sealed class ValueDrillTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public async Task A_value_that_has_expired_since_the_backup_is_not_needed()
     {
         var (safe, clock) = (new DocumentSafe(), new TestClock());
@@ -78,6 +81,7 @@ public sealed class ValueDrillTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public void An_emptied_directory_of_values_fails_the_drill_instead_of_passing_as_an_archive()
     {
         Array.ForEach(Directory.GetDirectories(PathOf("alpha", "backup-private")), folder => Directory.Delete(folder, recursive: true));

@@ -7,6 +7,7 @@ using HotStuff.TestKit;
 namespace HotStuff.Persistence.Tests;
 
 /// <summary>Members run the same application, whose actor system is called "app". Chains of typed format 4 may have data of 0.6.0.</summary>
+[Trait("Run", "long")]
 public sealed class DefaultSpaceTests
 {
     private const string Bare = "akka.persistence.hotstuff.space = app";

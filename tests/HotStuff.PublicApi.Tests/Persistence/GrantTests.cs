@@ -4,6 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Persistence.Tests;
 
+[Trait("Run", "long")]
 public sealed class GrantTests
 {
     [Fact]

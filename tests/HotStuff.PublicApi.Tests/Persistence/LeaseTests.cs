@@ -5,6 +5,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Persistence.Tests;
 
 /// <summary>With the default times, a lease is renewed every 5 s, trusted for 35 s, and taken over after 40 s.</summary>
+[Trait("Run", "long")]
 public sealed class LeaseTests
 {
     private readonly InMemoryClient _chain = new(new EventStore());

@@ -6,6 +6,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Persistence.Tests;
 
 /// <summary>Something happens between two requests of one call. The numbers 2 and 3 are typed formats.</summary>
+[Trait("Run", "long")]
 public sealed class RaceTests : IAsyncLifetime
 {
     // One command deletes 20 of these events.

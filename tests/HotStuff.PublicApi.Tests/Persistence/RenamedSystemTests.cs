@@ -5,6 +5,7 @@ using HotStuff.TestKit;
 
 namespace HotStuff.Persistence.Tests;
 
+[Trait("Run", "long")]
 public sealed class RenamedSystemTests
 {
     private static readonly string Alpha = $"{TestAuthorities.OwnerOf("alpha")}/";

@@ -5,6 +5,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Persistence.Tests;
 
 /// <summary>At 250 ms each, Akka's default timeouts allow a journal 40 round trips, and a snapshot store 80.</summary>
+[Trait("Run", "long")]
 public sealed class RoundTripTests
 {
     private readonly Tap _link = new(new InMemoryClient(new EventStore()));

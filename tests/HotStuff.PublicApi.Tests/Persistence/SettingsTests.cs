@@ -14,6 +14,7 @@ using Type = System.Type;
 
 namespace HotStuff.Persistence.Tests;
 
+[Trait("Run", "long")]
 public sealed class SettingsTests
 {
     internal const string Secret = """akka.actor.serializers.secret = "HotStuff.Persistence.Tests.Reversing, HotStuff.PublicApi.Tests" """;

@@ -10,6 +10,7 @@ using Microsoft.AspNetCore.TestHost;
 namespace HotStuff.PrivateValues.Tests;
 
 /// <summary>Runs the code of docs/build/private-values.md.</summary>
+[Trait("Run", "long")]
 public sealed class ManualTests
 {
     [Fact]

@@ -9,6 +9,7 @@ using HotStuff.Typed;
 namespace HotStuff.PrivateValues.Tests;
 
 /// <summary>A private value lives while a row holds it, and the rules decide who has it.</summary>
+[Trait("Run", "long")]
 public sealed class RowLifetimeTests : IAsyncLifetime
 {
     private static readonly string[] Members = ["alpha", "beta", "gamma"];

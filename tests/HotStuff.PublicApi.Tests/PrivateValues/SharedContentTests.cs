@@ -10,6 +10,7 @@ using Microsoft.AspNetCore.WebUtilities;
 namespace HotStuff.PrivateValues.Tests;
 
 /// <summary>Sharing stores exactly what it was given, or fails.</summary>
+[Trait("Run", "long")]
 public sealed class SharedContentTests : IAsyncLifetime
 {
     private const string Secret = "top-secret";

@@ -4,6 +4,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Configuration.Tests;
 
+[Trait("Run", "long")]
 public sealed class CeremonyFileTests : IDisposable
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;

@@ -4,6 +4,7 @@ using static HotStuff.Simulation.Tests.DefaultCluster;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>Replica r3 leads as it should, but abuses its lane.</summary>
+[Trait("Run", "long")]
 public class HostileLaneTests
 {
     private static readonly ReplicaId Liar = new(3);

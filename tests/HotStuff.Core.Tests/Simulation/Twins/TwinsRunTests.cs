@@ -2,6 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Simulation.Tests;
 
+[Trait("Run", "long")]
 public class TwinsRunTests
 {
     /// <summary>Every 61st scenario of the set runs here. The command line runs the whole set.</summary>

@@ -2,6 +2,7 @@ using System.Text;
 
 namespace HotStuff.StateMachine.Tests;
 
+[Trait("Run", "long")]
 public sealed class ClientRightsOfTypedFormat1Tests() : ClientRightsTests(Formats.Default.Limits with { TypedFormat = 1 })
 {
     [Fact]

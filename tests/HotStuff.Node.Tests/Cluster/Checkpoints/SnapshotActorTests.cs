@@ -10,6 +10,7 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Replica 0 takes snapshots and collects the signatures of 1, 2 and 3.</summary>
+[Trait("Run", "long")]
 public sealed class SnapshotActorTests : ActorTests
 {
     private static readonly TestValidators Validators = TestValidators.Four;

@@ -3,6 +3,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;
 
+[Trait("Run", "long")]
 public sealed class StoredChecksumsTests : IDisposable
 {
     private static readonly ChainId Chain = new(Digest.Of("checksums"u8));

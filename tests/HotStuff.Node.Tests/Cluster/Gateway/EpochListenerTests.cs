@@ -10,6 +10,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>How replica and client handle epoch frames that no honest party sends.</summary>
+[Trait("Run", "long")]
 public sealed class EpochListenerTests
 {
     public static TheoryData<string, Enum> Malformed => new()

@@ -5,6 +5,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>The accounts of four gateways, on a model of a chain whose blocks take as long as their contents cost.</summary>
+[Trait("Run", "long")]
 public sealed class FairShareTests
 {
     private const int Gateways = 4;

@@ -9,6 +9,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>A gateway on a chain with authorities; executor and consensus are probes. Two of these batches use up the budget.</summary>
+[Trait("Run", "long")]
 public sealed class GatewayRightsTests : ActorTests, IAsyncLifetime
 {
     private readonly ManualTime _time = new();

@@ -7,8 +7,10 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Cluster.Tests;
 
+[Trait("Run", "long")]
 public sealed class DefaultChainListenerTests() : ListenerTests(isSigned: true);
 
+[Trait("Run", "long")]
 public sealed class UnsignedListenerTests() : ListenerTests(isSigned: false);
 
 public abstract class ListenerTests(bool isSigned)

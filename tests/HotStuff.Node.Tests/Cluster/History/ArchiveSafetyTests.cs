@@ -5,6 +5,7 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>What disks, operators and their jobs do to an archive, while a node writes it or an audit reads it.</summary>
+[Trait("Run", "long")]
 public sealed class ArchiveSafetyTests : IDisposable
 {
     // Three or four blocks.

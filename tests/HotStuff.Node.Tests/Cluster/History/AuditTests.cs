@@ -7,6 +7,7 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster.Tests;
 
 [Collection(nameof(RecordedChain))]
+[Trait("Run", "long")]
 public sealed class AuditTests(RecordedChain chain) : IDisposable
 {
     private readonly TemporaryDirectory _files = new();

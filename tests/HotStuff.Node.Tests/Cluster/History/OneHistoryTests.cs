@@ -7,6 +7,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;
 
+[Trait("Run", "long")]
 public sealed class OneHistoryTests : IDisposable
 {
     private static readonly ForkedChain Chain = new();

@@ -7,6 +7,7 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Combines copies of constructed histories. An archive here has no commit proof, so its last block is not certified.</summary>
+[Trait("Run", "long")]
 public sealed class RestorePlanTests : IDisposable
 {
     private static readonly ForkedChain Chain = new();

@@ -6,6 +6,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Real clusters on loopback.</summary>
+[Trait("Run", "long")]
 public sealed class OpsSystemTests : IAsyncLifetime
 {
     private readonly List<ActorSystem> _systems = [];

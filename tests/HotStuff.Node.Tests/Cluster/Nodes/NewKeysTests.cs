@@ -5,6 +5,7 @@ using HotStuff.Signer;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Key files that are late, or come from a backup.</summary>
+[Trait("Run", "long")]
 public sealed class NewKeysTests
 {
     private const string Settings = "view-timeout.base = 150 ms";

@@ -4,6 +4,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Real nodes over TLS, of which r4 is an observer.</summary>
+[Trait("Run", "long")]
 public sealed class ObserverNodeTests
 {
     private const string Settings = "view-timeout.base = 150 ms";

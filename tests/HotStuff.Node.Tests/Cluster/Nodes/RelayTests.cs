@@ -4,6 +4,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>A man in the middle between one replica and both its peers and its clients.</summary>
+[Trait("Run", "long")]
 public sealed class RelayTests
 {
     private const int Bystander = 1;

@@ -6,6 +6,7 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Real nodes over loopback.</summary>
+[Trait("Run", "long")]
 public sealed class ReplicaNodeTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using HotStuff.Signer;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>A node whose keys are held by a signer, which these tests run in their own process.</summary>
+[Trait("Run", "long")]
 public sealed class SignerEpochTests
 {
     private const string Settings = "view-timeout.base = 150 ms";

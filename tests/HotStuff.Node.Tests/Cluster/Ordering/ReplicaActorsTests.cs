@@ -5,6 +5,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>All actors of several replicas, with real signatures and in virtual time: commands, view changes, stragglers.</summary>
+[Trait("Run", "long")]
 public sealed class ReplicaActorsTests : ClusterScenarios
 {
     [Fact]

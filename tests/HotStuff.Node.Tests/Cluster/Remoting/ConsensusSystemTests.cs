@@ -9,6 +9,7 @@ using HotStuff.Consensus.Tests;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Real systems on loopback.</summary>
+[Trait("Run", "long")]
 public sealed class ConsensusSystemTests : IAsyncLifetime
 {
     private readonly List<ActorSystem> _systems = [];

@@ -9,6 +9,7 @@ using CsCheck;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Settings files as people write them.</summary>
+[Trait("Run", "long")]
 public sealed class HoconFileTests : IDisposable
 {
     private readonly DirectoryInfo _files = Directory.CreateTempSubdirectory("hotstuff-hocon-");

@@ -12,6 +12,7 @@ namespace HotStuff.Cluster.Tests;
 /// Replica 0 was down for a long time. It fetches many blocks from peers 1, 2 and 3 in parallel, or a snapshot if they have pruned the
 /// blocks, regardless of what one faulty peer responds.
 /// </summary>
+[Trait("Run", "long")]
 public sealed class CatchUpTests : ActorTests
 {
     private static readonly TestValidators Validators = TestValidators.Four;

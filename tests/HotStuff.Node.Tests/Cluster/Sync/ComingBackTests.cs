@@ -8,6 +8,7 @@ namespace HotStuff.Cluster.Tests;
 /// All actors of several replicas, with real signatures and in virtual time. They take a snapshot every 16 blocks and prune old blocks
 /// while one replica is down.
 /// </summary>
+[Trait("Run", "long")]
 public sealed class ComingBackTests : ClusterScenarios
 {
     private const int Away = 3;

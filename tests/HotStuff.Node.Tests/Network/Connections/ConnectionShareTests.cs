@@ -8,6 +8,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Network.Tests;
 
 /// <summary>The limits of the consensus port. In these tests, the statement of a proof is the name of its key.</summary>
+[Trait("Run", "long")]
 public sealed class ConnectionShareTests : IAsyncLifetime
 {
     private const int MaxConnections = 16;

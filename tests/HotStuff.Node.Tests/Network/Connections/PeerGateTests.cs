@@ -8,6 +8,7 @@ using HotStuff.Cluster;
 namespace HotStuff.Network.Tests;
 
 /// <summary>A system on loopback, its one peer, and attackers with raw sockets.</summary>
+[Trait("Run", "long")]
 public sealed class PeerGateTests : IAsyncLifetime
 {
     private readonly PeerAddress[] _replicas = PeerPorts.Replicas(3);

@@ -8,6 +8,7 @@ using HotStuff.Transport;
 namespace HotStuff.Network.Tests;
 
 /// <summary>Real sockets on loopback, with <see cref="TlsMode.Required"/> where they are to be encrypted.</summary>
+[Trait("Run", "long")]
 public sealed class ReplicaSecurityTests : IDisposable
 {
     private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain = KeyGenerator.Create("secure", 4);

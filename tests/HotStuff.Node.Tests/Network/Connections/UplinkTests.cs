@@ -7,6 +7,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Network.Tests;
 
 /// <summary>The order and timing of frames on a slow link, in virtual time.</summary>
+[Trait("Run", "long")]
 public sealed class UplinkTests : IDisposable
 {
     private const int Megabyte = 1_000_000;

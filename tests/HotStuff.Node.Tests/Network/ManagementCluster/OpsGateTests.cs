@@ -5,6 +5,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Network.Tests;
 
 /// <summary>A member of the management cluster, and an attacker who can connect to its port.</summary>
+[Trait("Run", "long")]
 public sealed class OpsGateTests : IAsyncLifetime
 {
     // Serializers of Akka: 5 membership, 6 selections, 9 publish-subscribe, 16 its small messages, 22 system messages.

@@ -7,6 +7,7 @@ using HotStuff.Storage;
 namespace HotStuff.Network.Tests;
 
 /// <summary>Replica 0 and its three peers, played by probes, in virtual time.</summary>
+[Trait("Run", "long")]
 public sealed class PeersActorTests : Akka.TestKit.Xunit2.TestKit
 {
     private static readonly Digest Restored = Digest.Of("restored"u8);

@@ -5,6 +5,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Network.Tests;
 
 /// <summary>The consensus mailbox under a flood. Peer 3 floods; a frame's manifest is its label.</summary>
+[Trait("Run", "long")]
 public sealed class PeerSharesTests : Akka.TestKit.Xunit2.TestKit
 {
     private const int MaxMessages = 2_000;

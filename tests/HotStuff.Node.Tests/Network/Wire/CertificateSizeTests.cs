@@ -6,6 +6,7 @@ using HotStuff.Storage;
 namespace HotStuff.Network.Tests;
 
 /// <summary>The size of certificates on the wire and on disk, as the committee grows.</summary>
+[Trait("Run", "long")]
 public sealed class CertificateSizeTests
 {
     [Fact]

@@ -2,6 +2,7 @@ using static HotStuff.Typed.Tests.FailedTimerTests;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class DroppedTimerTests
 {
     [Fact]

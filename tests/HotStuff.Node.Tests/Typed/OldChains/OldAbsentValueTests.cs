@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Builder;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class OldAbsentValueTests
 {
     [Fact]

@@ -1,5 +1,6 @@
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class OldCopyTests
 {
     private readonly Shelves _shelves = new();

@@ -4,6 +4,7 @@ using static HotStuff.Typed.Tests.ReadBackTests;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class OldReadBackTests
 {
     [Fact]

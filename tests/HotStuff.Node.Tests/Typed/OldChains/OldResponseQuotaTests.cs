@@ -4,6 +4,7 @@ using static HotStuff.Typed.Tests.ResponseQuotaTests;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class OldResponseQuotaTests
 {
     private readonly IStateMachine _office = new Office(maxResponseBytes: Quota);

@@ -2,6 +2,7 @@ using static HotStuff.Typed.Tests.ResponseSlotTests;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class OldResponseSlotTests
 {
     private readonly IStateMachine _office = new Office();

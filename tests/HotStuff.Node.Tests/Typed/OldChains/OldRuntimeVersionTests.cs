@@ -2,6 +2,7 @@ using static HotStuff.Typed.Tests.RuntimeVersionTests;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class OldRuntimeVersionTests
 {
     [Theory]

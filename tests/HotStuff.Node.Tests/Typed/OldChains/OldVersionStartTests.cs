@@ -4,6 +4,7 @@ using static HotStuff.Typed.Tests.VersionStartTests;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class OldVersionStartTests
 {
     [Fact]

@@ -2,6 +2,7 @@ using static HotStuff.Typed.Tests.Machines;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class OldVersionTests
 {
     /// <summary>These bytes are in every user's state. A change here splits chains during an upgrade of the library.</summary>

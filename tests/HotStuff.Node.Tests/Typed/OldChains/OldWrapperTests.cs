@@ -2,6 +2,7 @@ using static HotStuff.Typed.Tests.WrapperTests;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class OldWrapperTests
 {
     private readonly InMemoryClient _chain = new(new Notes());

@@ -3,6 +3,7 @@ using System.Buffers.Text;
 namespace HotStuff.Typed.Tests;
 
 /// <summary>The cursors of typed formats 1 to 5.</summary>
+[Trait("Run", "long")]
 public sealed class PlainCursorTests : IDisposable
 {
     private readonly Register _register = new(Register.Mail, Register.City) { Chain = { TypedFormat = 5 } };

@@ -38,6 +38,7 @@ public sealed class CompressedBackupTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public void A_truncated_or_damaged_file_is_named_as_such()
     {
         var whole = Gzip(_plain);
@@ -49,6 +50,7 @@ public sealed class CompressedBackupTests : IDisposable
     }
 
     [Fact]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public void What_no_quorum_has_certified_is_not_decompressed() => Assert.All([0, _plain.Length / 2, _plain.Length], genuine =>
         Assert.InRange(FailureOf(Gzip([.. _plain[..genuine], .. new byte[4_000_000]])).Spooled, 0, _plain.Length + 100_000));
 

@@ -116,6 +116,7 @@ public sealed class PipeTests : IDisposable
     }
 
     [TerminalFact]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public async Task A_backup_is_not_written_to_a_terminal() => Assert.Contains(
         "is a terminal", (await TerminalProcess.RunAsync(200, 24, "backup", "-", "--dir", PathOf(""))).Output, StringComparison.Ordinal);
 
@@ -132,6 +133,7 @@ public sealed class PipeTests : IDisposable
     [InlineData("archive", "rows", "archive: cannot read the file: it is a directory")]
     [InlineData("chain.backup", "archive", "archive is a directory")]
     [InlineData("chain.backup", "missing/rows", "there is no directory")]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public async Task A_wrong_path_is_named_with_the_cause(string backup, string export, string reason)
     {
         var result = await InProcess.RunAsync("inspect", PathOf(backup), "--genesis", PathOf("genesis.json"), "--key-value", "--export", PathOf(export));

@@ -73,6 +73,7 @@ public sealed class FoundingTests : IDisposable
     [InlineData("owner's id", "the list of owners does not match")]
     [InlineData("owner's replica", "does not give alpha its own replica")]
     [InlineData("tiny blocks", "the chain could never be changed")]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public async Task Every_owner_rejects_a_genesis_file_that_the_assembler_has_changed(string edit, string problem)
     {
         await _owners.FoundAsync();

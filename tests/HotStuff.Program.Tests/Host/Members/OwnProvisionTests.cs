@@ -15,6 +15,7 @@ public sealed class OwnProvisionTests : IDisposable
     public void Dispose() => _owners.Dispose();
 
     [PlatformFact(Needs.Ecdsa)]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public async Task Two_owners_share_no_file_but_the_genesis_and_join_no_management_cluster()
     {
         await _owners.FoundAsync();
@@ -33,6 +34,7 @@ public sealed class OwnProvisionTests : IDisposable
     }
 
     [PlatformFact(Needs.Ecdsa)]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public async Task The_unit_of_an_owners_program_runs_it_in_the_folder_with_its_settings()
     {
         await _owners.FoundAsync();
@@ -109,6 +111,7 @@ public sealed class OwnProvisionTests : IDisposable
     [InlineData("--program is 'Ledger'", "--program", "Ledger")]
     [InlineData("--program is '/opt/a;b'", "--program", "/opt/a;b")]
     [InlineData("--program is '/opt/Ledger.dll'", "--program", "/opt/Ledger.dll")]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public async Task An_option_that_does_not_fit_is_refused_and_leaves_nothing_behind(string problem, params string[] options)
     {
         await _owners.FoundAsync();

@@ -38,6 +38,7 @@ public sealed class ProvisionedServiceTests : IDisposable
     [PlatformTheory(Needs.Ecdsa)]
     [InlineData("5000")]
     [InlineData("5010", "--base-port", "4700")]
+    [Trait("Run", "long"), Trait("Stage", "manual")]
     public async Task A_program_gets_a_web_port_that_its_replica_does_not_use(string port, params string[] options)
     {
         var program = Assert.Single(await ProvisionAsync(["--program", "/app/Shop", "--machine=shop", "--state-machine-version=1", .. options]));

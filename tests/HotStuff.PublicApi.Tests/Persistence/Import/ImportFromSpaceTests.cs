@@ -4,6 +4,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Persistence.Tests;
 
 /// <summary>Imports from another space, which needs no database.</summary>
+[Trait("Run", "long")]
 public sealed class ImportFromSpaceTests
 {
     private const string Adapter = """

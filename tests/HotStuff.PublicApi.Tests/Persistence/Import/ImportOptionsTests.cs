@@ -8,6 +8,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Persistence.Tests;
 
 /// <summary>Imports from another space, through a read journal whose envelopes have no tags.</summary>
+[Trait("Run", "long")]
 public sealed class ImportOptionsTests : IAsyncLifetime
 {
     private readonly Tap _link = new(new InMemoryClient(new EventStore()));

@@ -7,6 +7,7 @@ using static HotStuff.Persistence.Tests.EventStoreTests;
 
 namespace HotStuff.Persistence.Tests;
 
+[Trait("Run", "long")]
 public sealed class OldEventStoreTests
 {
     // The digest comes from RandomRequests.cs, compiled against the libraries of 0.3.0.

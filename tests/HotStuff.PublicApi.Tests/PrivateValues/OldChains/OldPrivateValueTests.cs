@@ -8,6 +8,7 @@ using static HotStuff.PrivateValues.Tests.PrivateValueTests;
 
 namespace HotStuff.PrivateValues.Tests;
 
+[Trait("Run", "long")]
 public sealed class OldPrivateValueTests : IAsyncLifetime
 {
     private readonly TestClock _clock = new();

@@ -1,6 +1,7 @@
 namespace HotStuff.Curves.Tests.Keys;
 
 /// <summary>The per-message operations allocate nothing and are thread-safe.</summary>
+[Trait("Run", "long")]
 public sealed class HotPathTests : IDisposable
 {
     private readonly ThresholdDeal _deal = ThresholdDealer.Deal(3, 4);

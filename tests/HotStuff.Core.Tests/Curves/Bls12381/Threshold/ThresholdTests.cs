@@ -4,6 +4,7 @@ using HotStuff.Curves.Tests.Keys;
 
 namespace HotStuff.Curves.Tests.Threshold;
 
+[Trait("Run", "long")]
 public sealed class ThresholdTests
 {
     private static readonly HashedMessage Message = HashedMessage.Of("message"u8);

@@ -8,6 +8,7 @@ namespace HotStuff.Cluster.Tests.ViewChanges;
 /// View changes among complete replicas, in every variant. Clients submit to all gateways, so all timers start together.
 /// <see cref="OneReplicaTests"/> checks the same timers to the millisecond.
 /// </summary>
+[Trait("Run", "long")]
 public sealed class WholeClusterTests : ClusterScenarios
 {
     // Replica v leads view v, for the scenarios that give the following leaders a role.

@@ -6,6 +6,7 @@ namespace HotStuff.Typed.Tests.Recorded;
 /// Release 0.5 has produced recorded-runs.txt, and 0.7 its runs with format 5. A line has the formats, the seed and two digests. Never
 /// record it again: a difference means that this build would fork an existing chain.
 /// </summary>
+[Trait("Run", "long")]
 public sealed class RecordedRunTests
 {
     private static readonly string[][] Runs =

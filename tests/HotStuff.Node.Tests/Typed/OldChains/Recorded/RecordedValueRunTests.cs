@@ -6,6 +6,7 @@ namespace HotStuff.Typed.Tests.Recorded;
 /// Release 0.7 has produced recorded-values.txt. A line has the formats, the seed and two digests. Never record it again: a difference
 /// means that this build would fork an existing chain.
 /// </summary>
+[Trait("Run", "long")]
 public sealed class RecordedValueRunTests
 {
     private static readonly string[][] Runs =

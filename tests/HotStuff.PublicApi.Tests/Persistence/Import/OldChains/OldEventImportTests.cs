@@ -5,6 +5,7 @@ using static HotStuff.Persistence.Tests.EventImportTests;
 
 namespace HotStuff.Persistence.Tests;
 
+[Trait("Run", "long")]
 public sealed class OldEventImportTests
 {
     private readonly InMemoryClient _chain = new(new RunTwice(() => new EventStore()));
