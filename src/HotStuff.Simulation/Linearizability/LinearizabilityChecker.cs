@@ -23,11 +23,6 @@ internal static class LinearizabilityChecker
         where TKey : notnull =>
         history.GroupBy(partition).Select(part => FindViolation([.. part], model)).FirstOrDefault(violation => violation is not null);
 
-    /// <summary>Checks an unpartitioned history.</summary>
-    /// <exception cref="ArgumentException">The history exceeds <see cref="MaxUnderWay"/>.</exception>
-    public static bool IsLinearizable<TState>(IReadOnlyList<LoggedOperation> history, ISequentialModel<TState> model)
-        where TState : IEquatable<TState> => FindViolation(history, model) is null;
-
     private static LinearizabilityViolation? FindViolation<TState>(IReadOnlyList<LoggedOperation> history, ISequentialModel<TState> model)
         where TState : IEquatable<TState>
     {

@@ -8,22 +8,15 @@ namespace HotStuff.Simulation;
 /// <param name="Chance">Random seed.</param>
 internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
 {
-    /// <summary>One of <see cref="FaultKinds.Names"/>.</summary>
-    public abstract string Kind { get; }
-
     /// <summary>Messages are lost, <paramref name="PerMille"/> of 1000.</summary>
     public sealed record Loss(TimeSpan From, TimeSpan Until, ulong Chance, int PerMille) : Fault(From, Until, Chance)
     {
-        public override string Kind => FaultKinds.Loss;
-
         public override string ToString() => $"{Window}: {PerMille} of 1000 messages are lost";
     }
 
     /// <summary>Messages arrive twice, <paramref name="PerMille"/> of 1000.</summary>
     public sealed record Duplication(TimeSpan From, TimeSpan Until, ulong Chance, int PerMille) : Fault(From, Until, Chance)
     {
-        public override string Kind => FaultKinds.Duplication;
-
         public override string ToString() => $"{Window}: {PerMille} of 1000 messages arrive twice";
     }
 
@@ -37,8 +30,6 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     /// </param>
     public sealed record Reordering(TimeSpan From, TimeSpan Until, ulong Chance, TimeSpan Most, bool HeavyTail) : Fault(From, Until, Chance)
     {
-        public override string Kind => FaultKinds.Reordering;
-
         public override string ToString() => $"{Window}: messages take up to {Ms(Most)} ms longer{(HeavyTail ? ", a few of them" : "")}";
     }
 
@@ -53,8 +44,6 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     public sealed record Partition(TimeSpan From, TimeSpan Until, ulong Chance, int Replicas, ulong Side, bool OneWay, bool Proves)
         : Fault(From, Until, Chance)
     {
-        public override string Kind => FaultKinds.Partition;
-
         /// <summary>Whether the message is dropped.</summary>
         public bool Cuts(int from, int to) => IsOnSide(from) != IsOnSide(to) && (!OneWay || IsOnSide(from));
 
@@ -76,8 +65,6 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     public sealed record Filter(TimeSpan From, TimeSpan Until, ulong Chance, MessageKind Message, int? Sender, int? Receiver)
         : Fault(From, Until, Chance)
     {
-        public override string Kind => FaultKinds.Filter;
-
         /// <summary>Whether the message is dropped.</summary>
         public bool Cuts(int from, int to, MessageKind kind) => kind == Message && (Sender ?? from) == from && (Receiver ?? to) == to;
 
@@ -98,8 +85,6 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     public sealed record Crash(TimeSpan From, TimeSpan Until, ulong Chance, int Replica, int Effects, bool LosesWrites, bool Stays)
         : Fault(From, Until, Chance)
     {
-        public override string Kind => FaultKinds.Crash;
-
         public override string ToString() =>
             $"{(Stays ? $"{Ms(From)} ms" : Window)}: r{Replica} crashes{(Effects > 0 ? $" after {Effects} effects" : "")}"
             + $"{(LosesWrites ? ", with the power" : "")}{(Stays ? ", for good" : "")}";
@@ -111,8 +96,6 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     /// </summary>
     public sealed record Restore(TimeSpan From, TimeSpan Until, ulong Chance, int Replica, bool Empty) : Fault(From, Until, Chance)
     {
-        public override string Kind => FaultKinds.Restore;
-
         /// <summary>Number of records lost; 0 for all since <see cref="Fault.From"/>.</summary>
         public int Records { get; init; }
 
@@ -137,8 +120,6 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     public sealed record Blackout(TimeSpan From, TimeSpan Until, ulong Chance, TimeSpan Return, bool LosesWrites)
         : Fault(From, Until, Chance)
     {
-        public override string Kind => FaultKinds.Blackout;
-
         public override string ToString() =>
             $"{Ms(From)} ms: all crash{(LosesWrites ? ", with the power" : "")}, and return within {Ms(Return)} ms";
     }
@@ -156,8 +137,6 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         /// <summary>The new limit; null if unchanged.</summary>
         internal int? BlockCommands { get; init; }
 
-        public override string Kind => FaultKinds.Reconfigure;
-
         public override string ToString() =>
             $"{Ms(From)} ms: the next epoch begins{(Leaves is { } leaves ? $", without r{leaves}" : "")}"
             + $"{(Joins is { } joins ? $", with r{joins}" : "")}"
@@ -168,8 +147,6 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     /// <summary>A replica's clock permanently counts <paramref name="PerSecond"/> milliseconds per second.</summary>
     public sealed record Clock(ulong Chance, int Replica, int PerSecond) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
-        public override string Kind => FaultKinds.Clock;
-
         public override string ToString() => $"always: r{Replica}'s clock counts {PerSecond} ms in a second";
     }
 
@@ -179,40 +156,30 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
         /// <summary>Whether the skew is within tolerance; otherwise the replica counts as faulty.</summary>
         internal bool IsTolerated => By <= TimeSpan.Zero && By >= SimulatedReplica.MaxAhead - WorldPlan.Options.ClockTolerance;
 
-        public override string Kind => FaultKinds.Time;
-
         public override string ToString() => $"{Ms(From)} ms: r{Replica}'s clock is set by {Ms(By)} ms";
     }
 
     /// <summary>A replica's fsyncs take up to <paramref name="MaxDelay"/>, and verified messages wait in its mailbox.</summary>
     internal sealed record Stall(TimeSpan From, TimeSpan Until, ulong Chance, int Replica, TimeSpan MaxDelay) : Fault(From, Until, Chance)
     {
-        public override string Kind => FaultKinds.Stall;
-
         public override string ToString() => $"{Window}: r{Replica}'s flushes take up to {Ms(MaxDelay)} ms";
     }
 
     /// <summary>Each client submits further commands after GST, so that permanent faults are tested under sustained load.</summary>
     internal sealed record Load(ulong Chance, int Commands) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
-        public override string Kind => FaultKinds.Load;
-
         public override string ToString() => $"after GST: each client gives {Commands} more commands";
     }
 
     /// <summary>Each client has up to <paramref name="Batches"/> in flight. The batches of its first round after GST are padded.</summary>
     internal sealed record Pipelining(ulong Chance, int Batches, int Padding) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
-        public override string Kind => FaultKinds.Pipelining;
-
         public override string ToString() => $"always: each client has up to {Batches} batches in flight, of up to {Padding} more bytes";
     }
 
     /// <summary>A Byzantine client attacks from this time until the honest clients have all their responses.</summary>
     internal sealed record HostileClient(TimeSpan From, ulong Chance, IReadOnlyList<ClientTactic> Tactics) : Fault(From, From, Chance)
     {
-        public override string Kind => FaultKinds.Clients;
-
         public override string ToString() => $"from {Ms(From)} ms on: a client is Byzantine: {string.Join(", ", Tactics)}";
     }
 
@@ -222,8 +189,6 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     internal sealed record Settings(ulong Chance, DriverSettings Driver, int? WithoutLanes, bool BatchDigests, int BatchCommands)
         : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
-        public override string Kind => FaultKinds.Settings;
-
         public override string ToString() =>
             $"always: spread-above = {Driver.SpreadAbove}{(WithoutLanes is { } replica ? $" (0 at r{replica})" : "")}, "
             + $"view-timeout.views = {Driver.ViewsInTimeout}, blocks of version {(BatchDigests ? 3 : 2)} with {BatchCommands} commands";
@@ -232,24 +197,18 @@ internal abstract record Fault(TimeSpan From, TimeSpan Until, ulong Chance)
     /// <summary>Permanently caps the view timeout at a few fault-free view durations.</summary>
     internal sealed record ShortViews(ulong Chance, TimeSpan MaxTimeout) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
-        public override string Kind => FaultKinds.Timeouts;
-
         public override string ToString() => $"always: views last {Ms(MaxTimeout)} ms at most";
     }
 
     /// <summary>Replicas prune every <paramref name="Blocks"/> blocks, so lagging replicas need a snapshot.</summary>
     internal sealed record Pruning(ulong Chance, int Blocks) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
-        public override string Kind => FaultKinds.Snapshots;
-
         public override string ToString() => $"always: a snapshot every {Blocks} blocks, and none below it are kept";
     }
 
     /// <summary>A replica is Byzantine throughout the run.</summary>
     public sealed record Byzantine(ulong Chance, int Replica, string Behaviour) : Fault(TimeSpan.Zero, TimeSpan.Zero, Chance)
     {
-        public override string Kind => FaultKinds.Byzantine;
-
         public override string ToString() => $"always: r{Replica} is Byzantine: {Behaviour}";
     }
 

@@ -31,7 +31,7 @@ public class ProtocolTests
     [InlineData("chained", "bls")]
     public void A_leader_with_replicas_commits_many_views(string protocol, string? signatures)
     {
-        var keys = signatures is null ? null : SimulatedKeys.Real(4, signedCommands: true, signatures);
+        var keys = signatures is null ? null : RealKeys.Create(4, signedCommands: true, signatures);
         var cluster = new SimulatedCluster(4, DefaultOptions, keys, protocol: protocol);
         var chain = cluster.Keys.Committee.Chain;
         using var real = ClientSigner.Create(chain, Height.Genesis, new byte[32]);

@@ -28,7 +28,7 @@ public class RewrittenCommandTests
     [MemberData(nameof(Chains))]
     public void No_client_gets_a_success_for_a_command_that_it_did_not_submit(string protocol, string signatures)
     {
-        var keys = signatures == "model" ? null : SimulatedKeys.Real(4, signedCommands: true, signatures, protocol);
+        var keys = signatures == "model" ? null : RealKeys.Create(4, signedCommands: true, signatures, protocol);
         var cluster = new SimulatedCluster(4, DefaultOptions, keys, protocol: protocol);
         var client = new HonestClient(cluster, real: keys is not null);
         var commands = Enumerable.Range(1, keys is null ? 12 : 4).Select(i => client.Put($"payee-{i}", "alice")).ToList();

@@ -54,7 +54,7 @@ public class WorldTests(ITestOutputHelper output)
             var planned = Enumerable.Range(1, 50).SelectMany(seed => Planner.Draw((ulong)seed, spec).Faults).ToList();
 
             Assert.NotEmpty(planned);
-            Assert.All(planned, fault => Assert.Equal(kind, fault.Kind));
+            Assert.All(planned, fault => Assert.Equal(kind, KindOf(fault)));
             Assert.DoesNotContain(planned, fault => fault is Fault.Crash { LosesWrites: true });
         }
     }
@@ -133,4 +133,28 @@ public class WorldTests(ITestOutputHelper output)
             string.Join('\n', result.Violations.OrderBy(found => found.Key).Take(5).Select(found => $"seed {found.Key}: {found.Value}")));
         return result.Counters;
     }
+
+    private static string KindOf(Fault fault) => fault switch
+    {
+        Fault.Loss => FaultKinds.Loss,
+        Fault.Duplication => FaultKinds.Duplication,
+        Fault.Reordering => FaultKinds.Reordering,
+        Fault.Partition => FaultKinds.Partition,
+        Fault.Filter => FaultKinds.Filter,
+        Fault.Crash => FaultKinds.Crash,
+        Fault.Restore => FaultKinds.Restore,
+        Fault.Blackout => FaultKinds.Blackout,
+        Fault.Reconfigure => FaultKinds.Reconfigure,
+        Fault.Clock => FaultKinds.Clock,
+        Fault.ClockSet => FaultKinds.Time,
+        Fault.Stall => FaultKinds.Stall,
+        Fault.Load => FaultKinds.Load,
+        Fault.Pipelining => FaultKinds.Pipelining,
+        Fault.HostileClient => FaultKinds.Clients,
+        Fault.Settings => FaultKinds.Settings,
+        Fault.ShortViews => FaultKinds.Timeouts,
+        Fault.Pruning => FaultKinds.Snapshots,
+        Fault.Byzantine => FaultKinds.Byzantine,
+        _ => throw new ArgumentException($"{fault} has no kind", nameof(fault)),
+    };
 }

@@ -33,7 +33,7 @@ internal sealed class Forgeries
     public static void Model() => new Forgeries(SimulatedKeys.Model(4, signedCommands: true), bitmap: false).Run();
 
     /// <summary>With real signatures.</summary>
-    public static void Ed25519() => new Forgeries(SimulatedKeys.Real(4, signedCommands: true), bitmap: true).Run();
+    public static void Ed25519() => new Forgeries(RealKeys.Create(4, signedCommands: true), bitmap: true).Run();
 
     /// <summary>
     /// A peer responds to a request for a certified block with another block, or with the right block and a wrong parent.

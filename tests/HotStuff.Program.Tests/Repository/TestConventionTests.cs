@@ -8,7 +8,7 @@ public sealed class TestConventionTests
     private static readonly string[] UsersOfOldFormats =
     [
         // Test tools and simulators.
-        "Operator.cs", "SimulatedChain.cs", "SimulatedKeys.cs", "TestCluster.cs",
+        "Operator.cs", "SimulatedChain.cs", "RealKeys.cs", "TestCluster.cs",
         // Tests of old formats.
         "ClientCommandTests.cs", "ConnectTests.cs", "EpochSubmissionTests.cs", "FakeCluster.cs", "GenesisTests.cs",
         "OldPrintedStepTests.cs", "UnsignedChain.cs", "VersionStartTests.cs",

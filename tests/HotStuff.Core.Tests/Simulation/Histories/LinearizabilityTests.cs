@@ -83,8 +83,8 @@ public class LinearizabilityTests
     {
         var many = Enumerable.Range(0, LinearizabilityChecker.MaxUnderWay + 1).Select(i => Put(i, null, "a")).ToList();
 
-        Assert.Throws<ArgumentException>(() => LinearizabilityChecker.IsLinearizable(many, Model));
-        Assert.True(LinearizabilityChecker.IsLinearizable([.. many.Skip(1)], Model));
+        Assert.Throws<ArgumentException>(() => IsLinearizable(many));
+        Assert.True(IsLinearizable([.. many.Skip(1)]));
     }
 
     [Fact]
@@ -109,7 +109,7 @@ public class LinearizabilityTests
         operation.List[1, 5].Sample(
             history =>
             {
-                var verdict = LinearizabilityChecker.IsLinearizable(history, Model);
+                var verdict = IsLinearizable(history);
                 Interlocked.Increment(ref verdicts[verdict ? 1 : 0]);
                 return verdict == HasOrder(history, Model.Initial);
             },
@@ -138,7 +138,7 @@ public class LinearizabilityTests
             history.Add(new LoggedOperation(new ClientId((UInt128)(i % 4)), (10 * i) - 19, (10 * i) + 20, command, result));
         }
 
-        Assert.True(LinearizabilityChecker.IsLinearizable(history, Model));
+        Assert.True(IsLinearizable(history));
         history[99_000] = history[99_000] with { Result = Value("-1") };
         Assert.Equal(history[99_000], LinearizabilityChecker.FindViolation(history, Model, KeyModel.KeyOf)?.Impossible);
     }
@@ -201,14 +201,14 @@ public class LinearizabilityTests
                 history.Add(new LoggedOperation(new ClientId((UInt128)i), (10 * i) - (9 * before), (10 * i) + (9 * after), command, result));
             }
 
-            Assert.True(LinearizabilityChecker.IsLinearizable(history, Model));
+            Assert.True(IsLinearizable(history));
 
             // Increments return each number once, so one that returns another's number is wrong in any order.
             var writes = history.Where(operation => operation.Result.Span is [(byte)KeyValueStatus.Value, ..] && operation.Command.Length > 8).ToList();
             if (writes.Count > 1)
             {
                 history[history.IndexOf(writes[0])] = writes[0] with { Result = writes[^1].Result };
-                Assert.False(LinearizabilityChecker.IsLinearizable(history, Model));
+                Assert.False(IsLinearizable(history));
             }
         });
     }
@@ -240,4 +240,6 @@ public class LinearizabilityTests
     private static Gen<T> OneOf<T>(params T[] values) => Gen.Int[0, values.Length - 1].Select(i => values[i]);
 
     private static byte[] Key(string text) => Encoding.UTF8.GetBytes(text);
+
+    private static bool IsLinearizable(IReadOnlyList<LoggedOperation> history) => LinearizabilityChecker.FindViolation(history, Model, _ => 0) is null;
 }
