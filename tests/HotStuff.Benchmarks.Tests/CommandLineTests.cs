@@ -52,6 +52,19 @@ public sealed class CommandLineTests
     }
 
     [Fact]
+    public void Owners_are_reported_as_the_one_term_that_they_change()
+    {
+        using var directory = new TemporaryDirectory();
+        var bench = new AttackBenchCommand();
+
+        var genesis = bench.Read(bench.Parse("--owners")).Cluster.CreateFiles(new ClusterDirectory(directory.Path));
+
+        Assert.Equal(
+            [new ChangedSetting("genesis.clients", "need a grant from an authority", "sign their commands, and need no grant")],
+            ChangedSetting.OfChain(genesis));
+    }
+
+    [Fact]
     public void Every_command_line_of_the_documentation_and_the_help_parses()
     {
         var examples = ClusterCommands.CommandLine.Create().Subcommands.OfType<HostCommand>().SelectMany(command => command.Examples);

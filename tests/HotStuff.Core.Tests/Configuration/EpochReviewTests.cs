@@ -5,6 +5,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Configuration.Tests;
 
 /// <summary>What an operator sees of a draft whose drafter is hostile.</summary>
+[Trait("Run", "long")]
 public sealed class EpochReviewTests
 {
     private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain = KeyGenerator.Create("test", 4);

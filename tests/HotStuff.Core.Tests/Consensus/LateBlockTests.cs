@@ -1,6 +1,7 @@
 namespace HotStuff.Consensus.Tests;
 
 /// <summary>Blocks that a replica gets after their certificates, because messages over different connections overtake each other.</summary>
+[Trait("Run", "long")]
 public class LateBlockTests
 {
     private readonly Inputs _inputs = new();

@@ -2,6 +2,7 @@ using CsCheck;
 
 namespace HotStuff.Consensus.Tests;
 
+[Trait("Run", "long")]
 public class ReputationTests
 {
     private readonly Inputs _inputs = new();

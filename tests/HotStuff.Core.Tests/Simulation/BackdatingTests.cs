@@ -3,6 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>Voters keep a leader from giving commands an old time, and that rule stops no honest cluster.</summary>
+[Trait("Run", "long")]
 public sealed class BackdatingTests
 {
     private static readonly TimeSpan Idle = TimeSpan.FromMinutes(2);

@@ -6,6 +6,7 @@ namespace HotStuff.Simulation.Tests;
 /// A seed's trace does not depend on the process (string hash codes differ in each), the machine or its locale. A change to the protocol or
 /// the simulator changes the files in <c>Traces</c>: see docs/internals/testing.md, "Golden traces".
 /// </summary>
+[Trait("Run", "long")]
 public class GoldenTraceTests
 {
     private const int Seeds = 20;

@@ -4,6 +4,7 @@ using HotStuff.StateMachine;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>One Byzantine replica that replaces the commands that a client submitted.</summary>
+[Trait("Run", "long")]
 public class RewrittenCommandTests
 {
     public static TheoryData<string, string> Chains

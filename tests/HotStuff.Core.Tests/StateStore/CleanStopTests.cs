@@ -2,6 +2,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.StateStore.Tests;
 
+[Trait("Run", "long")]
 public sealed class CleanStopTests : IDisposable
 {
     private const int Blocks = 4;

@@ -4,6 +4,7 @@ using HotStuff.StateMachine;
 
 namespace HotStuff.StateStore.Tests;
 
+[Trait("Run", "long")]
 public sealed class PageTests
 {
     private static readonly Comparer<byte[]> Order = Comparer<byte[]>.Create((first, second) => first.AsSpan().SequenceCompareTo(second));

@@ -3,6 +3,7 @@ using HotStuff.StateMachine.Events;
 
 namespace HotStuff.StateStore.Tests;
 
+[Trait("Run", "long")]
 public sealed class QuotaRuleTests
 {
     private const int Quota = 64 * 1024;

@@ -1,5 +1,6 @@
 namespace HotStuff.Sync.Tests;
 
+[Trait("Run", "long")]
 public sealed class CatchUpRepeatTests
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);

@@ -4,6 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace HotStuff.Transport.Tests;
 
 /// <summary>Certificate files from public authorities, as renewal tools write them.</summary>
+[Trait("Run", "long")]
 public sealed class CertificateFileTests : IDisposable
 {
     private static readonly DateTimeOffset Now = DateTimeOffset.UtcNow;

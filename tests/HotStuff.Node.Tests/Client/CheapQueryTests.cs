@@ -9,6 +9,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Client.Tests;
 
 /// <summary>Queries go to few replicas, and their answers share signatures.</summary>
+[Trait("Run", "long")]
 public sealed class CheapQueryTests : IAsyncLifetime
 {
     private static readonly byte[] Query = [1];

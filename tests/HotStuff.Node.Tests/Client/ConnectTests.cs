@@ -11,6 +11,7 @@ namespace HotStuff.Client.Tests;
 public sealed class SignedConnectTests() : ConnectTests(isSigned: true);
 
 /// <summary>The tests on a chain whose clients do not sign, as in data format 1.</summary>
+[Trait("Run", "long")]
 public sealed class UnsignedConnectTests() : ConnectTests(isSigned: false);
 
 public abstract class ConnectTests(bool isSigned)

@@ -9,6 +9,7 @@ namespace HotStuff.Client.Tests;
 public sealed class SignedEpochTests() : EpochTests(isSigned: true);
 
 /// <summary>The tests on a chain whose clients do not sign, as in data format 1.</summary>
+[Trait("Run", "long")]
 public sealed class UnsignedEpochTests() : EpochTests(isSigned: false);
 
 /// <summary>A client whose replicas change epochs, or claim to.</summary>

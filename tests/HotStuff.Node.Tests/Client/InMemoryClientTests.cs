@@ -6,6 +6,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Tests;
 
 /// <summary>The in-memory client behaves like a client of a real chain.</summary>
+[Trait("Run", "long")]
 public sealed class InMemoryClientTests
 {
     [Fact]

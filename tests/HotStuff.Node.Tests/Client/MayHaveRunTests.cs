@@ -5,6 +5,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Tests;
 
 /// <summary>A failure says that a command did not run only if it never can.</summary>
+[Trait("Run", "long")]
 public sealed class MayHaveRunTests
 {
     private static readonly byte[] Command = new byte[5_000];

@@ -6,6 +6,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Client.Tests;
 
 /// <summary>The tests on a chain whose clients sign their commands.</summary>
+[Trait("Run", "long")]
 public sealed class SignedResultTests() : ResultTests(isSigned: true);
 
 /// <summary>The tests on a chain whose clients do not sign, as in data format 1.</summary>

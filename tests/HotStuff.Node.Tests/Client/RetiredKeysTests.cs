@@ -5,6 +5,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Client.Tests;
 
 /// <summary>Someone holds the keys of an epoch that has ended.</summary>
+[Trait("Run", "long")]
 public sealed class RetiredKeysTests : IAsyncLifetime
 {
     private static readonly byte[] Command = "put a 1"u8.ToArray();

@@ -8,6 +8,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Client.Tests;
 
 /// <summary>Each test starts with a poller that has read up to height 7, and has subscribed at all four replicas.</summary>
+[Trait("Run", "long")]
 public sealed class SubscriptionTests : IAsyncLifetime
 {
     private static readonly byte[] Topic = [1];

@@ -7,6 +7,7 @@ using static HotStuff.Client.ReplicaCondition;
 namespace HotStuff.Client.Tests;
 
 /// <summary>The verdict of <c>hotstuff status</c>, from answers as they arrive on the wire.</summary>
+[Trait("Run", "long")]
 public sealed class ChainHealthTests
 {
     private static readonly EpochConfiguration Four = EpochConfiguration.Of(KeyGenerator.Create("test", 4).Genesis);

@@ -7,6 +7,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace HotStuff.Hosting.Tests;
 
+[Trait("Run", "long")]
 public sealed class ClientHealthTests
 {
     [Theory]

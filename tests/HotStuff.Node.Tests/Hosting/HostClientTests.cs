@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace HotStuff.Hosting.Tests;
 
+[Trait("Run", "long")]
 public sealed class HostClientTests : IDisposable
 {
     private readonly TestChain _chain = new();

@@ -13,6 +13,7 @@ namespace HotStuff.Hosting.Tests;
 
 /// <summary>How a replica appears in its host's log, health checks, metrics and traces.</summary>
 [Collection(nameof(Alone))]
+[Trait("Run", "long")]
 public sealed class ObservedHostTests : IDisposable
 {
     private readonly TestChain _chain = new();

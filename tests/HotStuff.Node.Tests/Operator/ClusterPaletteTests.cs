@@ -4,6 +4,7 @@ using HotStuff.Cluster;
 namespace HotStuff.Operator.Tests;
 
 /// <summary>The management cluster, with two real members on loopback.</summary>
+[Trait("Run", "long")]
 public sealed class ClusterPaletteTests : IAsyncLifetime
 {
     private readonly FakeNode _node = new();

@@ -7,6 +7,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Operator.Tests;
 
 /// <summary>The token of a node whose settings name none, and how a caller on its machine finds it.</summary>
+[Trait("Run", "long")]
 public sealed class GeneratedTokenTests : IDisposable
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(30);

@@ -5,6 +5,7 @@ using HotStuff.Cluster;
 namespace HotStuff.Operator.Tests;
 
 /// <summary>The commands that show connections.</summary>
+[Trait("Run", "long")]
 public sealed class RemotePaletteTests : PaletteTest
 {
     [Fact]

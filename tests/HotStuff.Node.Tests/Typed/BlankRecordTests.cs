@@ -6,6 +6,7 @@ using System.Text.Json.Serialization;
 namespace HotStuff.Typed.Tests;
 
 /// <summary>Earlier releases read each row through its constructor, so any difference would fork a chain that is being upgraded.</summary>
+[Trait("Run", "long")]
 public sealed class BlankRecordTests
 {
     private static readonly JsonRules[] AllRules = [new(1, FillsLists: false), new(1), new(2)];

@@ -8,6 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace HotStuff.Typed.Tests;
 
 /// <summary>The feed and the copy over HTTP show records as the web API does, and not as they are stored.</summary>
+[Trait("Run", "long")]
 public sealed class FeedFieldTests
 {
     private readonly InMemoryClient _chain = new(new Parcels());

@@ -4,6 +4,7 @@ using static HotStuff.Typed.Tests.Register;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class IndexTests
 {
     private static readonly TableIndex<string, Person> LateMail = new("mail", person => person.Mail, unique: true, since: 2);

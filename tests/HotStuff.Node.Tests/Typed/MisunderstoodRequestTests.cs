@@ -5,6 +5,7 @@ using HotStuff.Typed.Tests.Post;
 namespace HotStuff.Typed.Tests;
 
 /// <summary>A request that cannot arrive as it is, or that the rules cannot read, fails with its cause.</summary>
+[Trait("Run", "long")]
 public sealed class MisunderstoodRequestTests
 {
     private const string Half = "\ud800";

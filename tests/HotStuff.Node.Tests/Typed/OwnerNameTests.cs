@@ -4,6 +4,7 @@ using HotStuff.Crypto;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class OwnerNameTests : IDisposable
 {
     private static readonly ListedOwner Alpha = Listed("alpha");

@@ -2,6 +2,7 @@ using System.Text;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public class RequestTests
 {
     private readonly TestClock _clock = new();

@@ -3,6 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Typed.Tests;
 
 /// <summary>Rules that keep rows from some clients show no changes or copies until they say which.</summary>
+[Trait("Run", "long")]
 public sealed class RestrictedReadTests
 {
     private interface IWho

@@ -4,6 +4,7 @@ using HotStuff.Typed.Tests.Members;
 namespace HotStuff.Typed.Tests;
 
 /// <summary>Members that share a service, as the test kit plays them.</summary>
+[Trait("Run", "long")]
 public sealed class RightsTests
 {
     [Fact]

@@ -2,6 +2,7 @@ using System.Buffers;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class RunTwiceTests
 {
     [Fact]

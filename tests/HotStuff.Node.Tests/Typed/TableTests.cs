@@ -3,6 +3,7 @@ using System.Text.Json;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class TableTests
 {
     [Theory]

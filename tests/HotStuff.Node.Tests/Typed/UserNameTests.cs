@@ -64,6 +64,7 @@ public sealed class Notes : TypedStateMachine
     protected override ChangeFilter? ChangeFilterFor(ClientGrant grant) => null;
 }
 
+[Trait("Run", "long")]
 public sealed class UserNameTests
 {
     private static readonly Batch Deep = new(

@@ -3,6 +3,7 @@ using static HotStuff.Typed.Tests.Machines;
 
 namespace HotStuff.Typed.Tests;
 
+[Trait("Run", "long")]
 public sealed class VersionTests
 {
     [Fact]

@@ -4,6 +4,7 @@ namespace HotStuff.Typed.Tests;
 
 public sealed class WrappedCommandTests() : CommandTests(client => Wrapper.Around(client));
 
+[Trait("Run", "long")]
 public sealed class WrappedRequestTests() : RequestTests(client => Wrapper.Around(client));
 
 public sealed class WrapperTests

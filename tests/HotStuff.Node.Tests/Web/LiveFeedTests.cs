@@ -7,6 +7,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Web.Tests;
 
 /// <summary>The event stream of the live page.</summary>
+[Trait("Run", "long")]
 public sealed class LiveFeedTests
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);

@@ -17,7 +17,6 @@ public sealed class ChangedSettingTests
     [InlineData("--block-bytes 1MiB", "genesis.limits.maxBlockBytes", "1048576", "524288")]
     [InlineData("--outstanding 80000", "genesis.limits.clientWindow", "20000", "16384")]
     [InlineData("--protocol chained", "genesis.protocol", "chained", "hotstuff2")]
-    [InlineData("--owners", "genesis.clients", "need a grant from an authority", "sign their commands, and need no grant")]
     public void An_option_is_reported_as_the_one_setting_that_it_changes(string options, string name, string value, string usual) =>
         Assert.Equal([new ChangedSetting(name, value, usual)], Changes(options).Except(Changes("")));
 

@@ -5,6 +5,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Host.Tests;
 
 /// <summary>Every way to create a chain gives <see cref="ChainOptions.Default"/>, apart from the differences listed here.</summary>
+[Trait("Run", "long"), Trait("Stage", "manual")]
 public sealed class DefaultChainTests : IDisposable
 {
     private static readonly ChainOptions Expected = new()

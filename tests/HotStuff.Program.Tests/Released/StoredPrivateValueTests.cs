@@ -17,6 +17,7 @@ namespace HotStuff.Released.Tests;
 /// Alpha was killed.
 /// </remarks>
 [Collection(StoredFiles.FixedPorts)]
+[Trait("Run", "long")]
 public sealed class StoredPrivateValueTests : IAsyncLifetime
 {
     private static readonly string[] Owners = ["alpha", "beta"];

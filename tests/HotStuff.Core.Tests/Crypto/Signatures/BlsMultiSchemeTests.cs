@@ -2,6 +2,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto.Tests;
 
+[Trait("Run", "long")]
 public sealed class BlsMultiSchemeTests
 {
     private static readonly SchemeGroup Group = SchemeGroup.Of("bls-multi");

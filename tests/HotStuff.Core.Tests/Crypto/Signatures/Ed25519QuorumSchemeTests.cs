@@ -4,6 +4,7 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto.Tests;
 
+[Trait("Run", "long")]
 public sealed class Ed25519QuorumSchemeTests
 {
     private static readonly byte[] Statement = SignedBytes.Vote(TestChain.Of(4).Id, TestChain.Statement(3));

@@ -5,6 +5,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Crypto.Tests;
 
 /// <summary>Tests that apply to every quorum signature scheme.</summary>
+[Trait("Run", "long")]
 public sealed class SchemeContractTests
 {
     public static TheoryData<string> Names => [.. SignatureSuites.Names];

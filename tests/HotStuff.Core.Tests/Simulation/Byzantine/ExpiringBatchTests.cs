@@ -4,6 +4,7 @@ using static HotStuff.Simulation.Tests.DefaultCluster;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>A client chooses the height at which its batch expires, and so can make replicas hold batches that no block may have.</summary>
+[Trait("Run", "long")]
 public class ExpiringBatchTests
 {
     public static TheoryData<string> Protocols => [.. ProtocolRules.Names];

@@ -4,6 +4,7 @@ using static HotStuff.Simulation.Tests.DefaultCluster;
 namespace HotStuff.Simulation.Tests;
 
 /// <summary>All replicas are honest, and one client tries to delay the others.</summary>
+[Trait("Run", "long")]
 public class HostileClientTests
 {
     public static TheoryData<string> Protocols => [.. ProtocolRules.Names];

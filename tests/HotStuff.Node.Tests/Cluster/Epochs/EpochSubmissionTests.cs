@@ -8,6 +8,7 @@ using static HotStuff.Cluster.Tests.DraftingChain;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>The operators' commands, while one replica lies to them.</summary>
+[Trait("Run", "long")]
 public sealed class EpochSubmissionTests
 {
     private static readonly DateTimeOffset Now = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);

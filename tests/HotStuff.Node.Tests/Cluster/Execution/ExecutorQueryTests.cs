@@ -9,6 +9,7 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Queries that the executor cannot answer, or not yet.</summary>
+[Trait("Run", "long")]
 public sealed class ExecutorQueryTests : ActorTests
 {
     private const int HugeBytes = 32 * 1024 * 1024;

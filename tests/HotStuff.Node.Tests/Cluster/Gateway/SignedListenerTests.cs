@@ -7,6 +7,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>The listener on a chain whose clients sign their commands.</summary>
+[Trait("Run", "long")]
 public sealed class SignedListenerTests
 {
     private static readonly ReadOnlyMemory<byte>[] Commands = [new byte[] { 1, 2, 3 }];

@@ -5,6 +5,7 @@ using HotStuff.Offline;
 
 namespace HotStuff.Cluster.Tests;
 
+[Trait("Run", "long")]
 public sealed class CarriedKeysTests
 {
     private static readonly ClientKey Alpha = NewKey();

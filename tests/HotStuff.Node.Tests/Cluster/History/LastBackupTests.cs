@@ -4,6 +4,7 @@ using HotStuff.Offline;
 namespace HotStuff.Cluster.Tests;
 
 [Collection(nameof(RecordedChain))]
+[Trait("Run", "long")]
 public sealed class LastBackupTests(RecordedChain chain)
 {
     [Fact]

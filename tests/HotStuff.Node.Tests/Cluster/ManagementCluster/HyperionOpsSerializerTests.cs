@@ -5,6 +5,7 @@ using CsCheck;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Valid and hostile bytes from members of the management cluster.</summary>
+[Trait("Run", "long")]
 public sealed class HyperionOpsSerializerTests : Akka.TestKit.Xunit2.TestKit
 {
     private readonly HyperionOpsSerializer _serializer;

@@ -8,6 +8,7 @@ using HotStuff.Transport;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Admission to the management cluster, with all callers on this machine.</summary>
+[Trait("Run", "long")]
 public sealed class MemberSecurityTests : IDisposable
 {
     private static readonly (Genesis Genesis, IReadOnlyList<ReplicaKeys> Keys) Chain = KeyGenerator.Create("members", 4);

@@ -3,6 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Replicas that have run start again without their data.</summary>
+[Trait("Run", "long")]
 public sealed class BlankStartTests
 {
     [Fact]

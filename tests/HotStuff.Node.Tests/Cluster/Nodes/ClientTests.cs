@@ -3,6 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Clients of real nodes, on chains with and without signed commands.</summary>
+[Trait("Run", "long")]
 public sealed class ClientTests
 {
     [Theory]

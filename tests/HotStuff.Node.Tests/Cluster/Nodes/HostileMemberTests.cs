@@ -4,6 +4,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>The drafts and address notices of a hostile member, sent to running nodes.</summary>
+[Trait("Run", "long")]
 public sealed class HostileMemberTests
 {
     private const string Settings = "view-timeout.base = 150 ms";

@@ -3,6 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Real nodes with their states in memory and on disk.</summary>
+[Trait("Run", "long")]
 public sealed class StatesOnDiskTests
 {
     private static readonly ProtocolLimits Whole = TestNodes.Limits with { SnapshotBlocks = 16, PagedCheckpoints = false };

@@ -4,6 +4,7 @@ using CsCheck;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Merging, appending, substitutions and null, as the HOCON specification defines them.</summary>
+[Trait("Run", "long")]
 public sealed class HoconMergeTests
 {
     [Theory]

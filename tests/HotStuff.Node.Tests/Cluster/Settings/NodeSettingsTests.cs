@@ -6,6 +6,7 @@ using HotStuff.Storage;
 
 namespace HotStuff.Cluster.Tests;
 
+[Trait("Run", "long")]
 public sealed class NodeSettingsTests : IDisposable
 {
     private readonly DirectoryInfo _files = Directory.CreateTempSubdirectory("hotstuff-settings-");

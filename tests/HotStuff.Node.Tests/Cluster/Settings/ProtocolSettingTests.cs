@@ -4,6 +4,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>The genesis file chooses the variant; a node's own file may require a specific one.</summary>
+[Trait("Run", "long")]
 public sealed class ProtocolSettingTests
 {
     [Fact]

@@ -4,6 +4,7 @@ using HotStuff.Storage;
 namespace HotStuff.Cluster.Tests;
 
 /// <summary>Values as people write them, tested through environment variables: files and options are parsed by the same code.</summary>
+[Trait("Run", "long")]
 public sealed class WrittenValueTests
 {
     [Theory]

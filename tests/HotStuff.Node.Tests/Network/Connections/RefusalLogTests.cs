@@ -3,6 +3,7 @@ using HotStuff.Cluster;
 
 namespace HotStuff.Network.Tests;
 
+[Trait("Run", "long")]
 public sealed class RefusalLogTests : Akka.TestKit.Xunit2.TestKit
 {
     private static readonly Address Somebody = new("tcp", "hotstuff", "10.0.0.1", 1234);

@@ -3,6 +3,7 @@ using HotStuff.Crypto;
 namespace HotStuff.Host.Tests.Members;
 
 /// <summary>An owner that runs an observer with keys of its own.</summary>
+[Trait("Run", "long"), Trait("Stage", "manual")]
 public sealed class ObservingMemberTests : IDisposable
 {
     private readonly Owners _owners = new();

@@ -5,6 +5,7 @@ using HotStuff.Curves.Tests.Vectors;
 namespace HotStuff.Curves.Tests.Curves;
 
 /// <summary>Runs the fuzzer's target on generated inputs in every test run.</summary>
+[Trait("Run", "long")]
 public sealed class DecodingTests
 {
     private static readonly byte[][] Valid = [.. VectorFile.Read("noble.json").GetProperty("multiples").EnumerateArray().SelectMany(multiple =>

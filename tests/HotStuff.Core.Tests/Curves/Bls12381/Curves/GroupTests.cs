@@ -5,6 +5,7 @@ using HotStuff.Curves.Tests.Vectors;
 
 namespace HotStuff.Curves.Tests.Curves;
 
+[Trait("Run", "long")]
 public sealed class GroupTests
 {
     private static readonly Point<Fp> P1 = Point<Fp>.From(G1.Generator);

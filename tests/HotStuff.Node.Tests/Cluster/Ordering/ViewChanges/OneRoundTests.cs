@@ -3,6 +3,7 @@ using HotStuff.Consensus;
 namespace HotStuff.Cluster.Tests.ViewChanges;
 
 /// <summary>Specifics of the one-round protocol: votes go to all replicas, and a view after a timeout starts with statuses.</summary>
+[Trait("Run", "long")]
 public sealed class OneRoundTests : ActorTests
 {
     private const string Fast = "fast";
