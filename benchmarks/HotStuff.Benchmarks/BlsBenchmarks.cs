@@ -86,9 +86,6 @@ public class BlsBenchmarks
     public bool Add_up_a_quorum_and_verify_the_result() => _multi.TryCombine(_message, _shares, _sum, _bad);
 
     [Benchmark]
-    public void Add_up_the_keys_of_a_quorum() => BlsPublicKey.Aggregate(_signers.Select(_multi.ShareKey));
-
-    [Benchmark]
     public void Multiply_two_pairings() =>
         AtePairing.PairProduct(_message.Point, PreparedG2.Generator, _message.Point, PreparedG2.Generator, out _);
 

@@ -32,10 +32,9 @@ internal sealed class ViewCost
         };
 
         // Simulated replicas share one verifier, whose cache would hide most of the work.
-        var caches = keys.Select(_ => new ShareCache()).ToArray();
-        _schemes = [.. caches.Select(cache => genesis.CreateScheme(cache))];
+        _schemes = [.. keys.Select(_ => genesis.CreateScheme(new ShareCache()))];
         var identities = new IdentityKeys(genesis);
-        _verifiers = [.. _schemes.Zip(caches, (scheme, cache) => new MessageVerifier(genesis.Committee, scheme, identities, cache))];
+        _verifiers = [.. _schemes.Select(scheme => new MessageVerifier(genesis.Committee, scheme, identities))];
     }
 
     public static int Run(int replicas)

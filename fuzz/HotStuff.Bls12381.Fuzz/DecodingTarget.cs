@@ -27,14 +27,11 @@ internal static class DecodingTarget
             accepted++;
         }
 
-        // The sum of one signature is this signature, in whichever form.
-        var compressed = new byte[BlsSignature.CompressedSize];
-        if (BlsSignature.TryAggregate([input], compressed))
+        if (BlsSignature.TryRead(input, out var point))
         {
-            var uncompressed = new byte[BlsSignature.UncompressedSize];
-            if (!BlsSignature.TryAggregate([compressed], uncompressed))
-                throw new InvalidOperationException("a signature is not read again");
-            var written = input.Length == compressed.Length ? compressed : uncompressed;
+            var written = new byte[input.Length];
+            if (!BlsSignature.TryWrite(Point<Fp>.From(point), written))
+                throw new InvalidOperationException("a signature is not written again");
             Same(input, destination => written.CopyTo(destination), written.Length);
             accepted++;
         }

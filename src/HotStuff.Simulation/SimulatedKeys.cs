@@ -3,9 +3,6 @@ namespace HotStuff.Simulation;
 /// <summary>The keys of a simulated committee.</summary>
 internal sealed record SimulatedKeys(Committee Committee, IReadOnlyList<IReplicaSigner> Signers, Func<MessageVerifier> CreateVerifier)
 {
-    // How many verified shares a verifier remembers. This is enough for a simulation; a node's default covers minutes of full load.
-    private const int RememberedShares = 256;
-
     /// <summary>Makes verifiers for later epochs; null where keys do not change.</summary>
     internal Func<Committee, QuorumCertificate, MessageVerifier>? Verifiers { get; private init; }
 
@@ -42,7 +39,6 @@ internal sealed record SimulatedKeys(Committee Committee, IReadOnlyList<IReplica
         committee,
         new ModelScheme(committee),
         new ModelIdentityKeys(),
-        new ShareCache(RememberedShares),
         signedCommands ? new ModelClientKeys() : null,
         opening,
         new ModelEpochs(committee));

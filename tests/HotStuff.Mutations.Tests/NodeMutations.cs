@@ -90,7 +90,7 @@ public sealed class NodeMutations(ITestOutputHelper output) : MutationTests(outp
             [
                 OneApprovalInvites,
                 new("src/HotStuff.Cluster/Epochs/Membership.cs", "Before(chain.Latest)];", "Before(chain.Latest), Next];"),
-                new("src/HotStuff.Crypto/Configuration/Addresses/AddressBook.cs", "Key is null || Key == identityKey", "true"),
+                new("src/HotStuff.Crypto/Configuration/Addresses/AddressBook.cs", "Key == identityKey", "true"),
             ],
             ["member: notices"],
             ["Recovers"]) { FirstSeed = 747 },

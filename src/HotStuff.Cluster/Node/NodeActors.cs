@@ -295,7 +295,6 @@ internal sealed class NodeActors(NodeSettings settings, Genesis genesis, OpenedN
     {
         var setup = new ExecutorSetup
         {
-            Chain = genesis.ChainId,
             State = state,
             Backend = backend,
             Unnamed = opened.Unnamed,

@@ -5,12 +5,6 @@ namespace HotStuff.Crypto;
 /// <content>Client commands. Each replica authenticates them once, when it first sees them.</content>
 internal sealed partial class MessageVerifier
 {
-    /// <summary>
-    /// Also verifies client signatures, unless <paramref name="clients"/> is null. Pass the share cache that the scheme uses.
-    /// </summary>
-    public MessageVerifier(Committee committee, IQuorumScheme scheme, IIdentityKeys identities, IShareCache shares, IClientKeys? clients)
-        : this(committee, scheme, identities, shares) => _clients = clients;
-
     // Batches from before a salvage stay valid, because they may still wait in honest mempools. The client table does not run them.
     private HashSet<UInt128> SessionMarks { get; init; } = [UInt128.Zero];
 

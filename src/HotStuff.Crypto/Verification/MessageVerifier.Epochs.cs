@@ -5,63 +5,30 @@ namespace HotStuff.Crypto;
 /// <content>Epoch changes and end certificates.</content>
 internal sealed partial class MessageVerifier
 {
-    /// <summary>Creates a verifier for one epoch with a given scheme.</summary>
-    /// <param name="committee">The validators.</param>
-    /// <param name="scheme">Their quorum signature scheme.</param>
-    /// <param name="identities">Their identity keys.</param>
-    /// <param name="shares">The cache that the scheme uses, to avoid repeated verification.</param>
-    /// <param name="clients">Verifies client signatures; null for unsigned commands.</param>
-    /// <param name="opening">The certificate of the epoch's first block; that of the genesis block when null.</param>
-    /// <param name="changes">Validates epoch changes; null rejects all of them.</param>
-    public MessageVerifier(
-        Committee committee,
-        IQuorumScheme scheme,
-        IIdentityKeys identities,
-        IShareCache shares,
-        IClientKeys? clients,
-        QuorumCertificate? opening,
-        IEpochChanges? changes)
-        : this(committee, scheme, identities, shares, clients)
-    {
-        _opening = opening ?? _opening;
-        _changes = changes;
-    }
-
     /// <summary>Creates a verifier for one epoch.</summary>
     /// <param name="configuration">The epoch.</param>
     /// <param name="before">End certificate of the previous epoch; null for epoch 0.</param>
     /// <param name="shares">Cache of verified shares; null creates one.</param>
     /// <param name="clients">Verifies client signatures; null for unsigned commands.</param>
     /// <param name="latestVersion">Highest supported state machine version. Epoch changes to a higher version are rejected.</param>
+    /// <param name="machine">Epoch changes that name another state machine are rejected.</param>
+    /// <param name="earlier">The earlier epochs, whose sessions' batches stay valid.</param>
     /// <exception cref="ArgumentException">The certificate does not end the previous epoch.</exception>
     public static MessageVerifier Create(
         EpochConfiguration configuration,
         EndCertificate? before,
         ShareCache? shares = null,
         IClientKeys? clients = null,
-        int latestVersion = int.MaxValue) =>
-#pragma warning disable RS0030 // Both overloads are banned.
-        Create(configuration, before, shares, clients, latestVersion, machine: null);
-#pragma warning restore RS0030
-
-    /// <summary>Also rejects epoch changes that name another state machine than <paramref name="machine"/>.</summary>
-    internal static MessageVerifier Create(
-        EpochConfiguration configuration,
-        EndCertificate? before,
-        ShareCache? shares,
-        IClientKeys? clients,
-        int latestVersion,
-        string? machine,
+        int latestVersion = int.MaxValue,
+        string? machine = null,
         IEnumerable<EpochConfiguration>? earlier = null)
     {
         if ((before?.Epoch.Next ?? Epoch.Genesis) != configuration.Epoch)
             throw new ArgumentException($"{before?.ToString() ?? "nothing"} comes before {configuration.Epoch}", nameof(before));
-        shares ??= new ShareCache();
         return new MessageVerifier(
             configuration.Committee,
-            configuration.CreateScheme(shares),
+            configuration.CreateScheme(shares ?? new ShareCache()),
             configuration.Identities,
-            shares,
             clients,
             before?.Opening,
             new ApprovedChanges(configuration, latestVersion, machine))

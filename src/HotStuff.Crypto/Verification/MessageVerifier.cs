@@ -24,7 +24,6 @@ internal sealed partial class MessageVerifier
     private readonly Committee _committee;
     private readonly IQuorumScheme _scheme;
     private readonly IIdentityKeys _identities;
-    private readonly IShareCache _shares;
     private readonly IClientKeys? _clients;
     private readonly IEpochChanges? _changes;
     private readonly QuorumCertificate _opening;
@@ -35,23 +34,27 @@ internal sealed partial class MessageVerifier
 
     /// <summary>Creates a verifier for epoch 0.</summary>
     public MessageVerifier(Genesis genesis)
-        : this(genesis, new ShareCache())
+        : this(genesis.Committee, genesis.CreateScheme(new ShareCache()), new IdentityKeys(genesis), ClientKeys.Of(genesis.Limits))
     {
     }
 
-    /// <summary>Creates a verifier with a given scheme and the share cache that it uses.</summary>
-    public MessageVerifier(Committee committee, IQuorumScheme scheme, IIdentityKeys identities, IShareCache shares)
+    /// <summary>Creates a verifier for one epoch with a given scheme.</summary>
+    /// <param name="committee">The validators.</param>
+    /// <param name="scheme">Their quorum signature scheme.</param>
+    /// <param name="identities">Their identity keys.</param>
+    /// <param name="clients">Verifies client signatures; null for unsigned commands.</param>
+    /// <param name="opening">The certificate of the epoch's first block; that of the genesis block when null.</param>
+    /// <param name="changes">Validates epoch changes; null rejects all of them.</param>
+    public MessageVerifier(
+        Committee committee,
+        IQuorumScheme scheme,
+        IIdentityKeys identities,
+        IClientKeys? clients = null,
+        QuorumCertificate? opening = null,
+        IEpochChanges? changes = null)
     {
-        _committee = committee;
-        _scheme = scheme;
-        _identities = identities;
-        _shares = shares;
-        _opening = Block.GenesisCertificate(committee.Chain);
-    }
-
-    private MessageVerifier(Genesis genesis, ShareCache shares)
-        : this(genesis.Committee, genesis.CreateScheme(shares), new IdentityKeys(genesis), shares, ClientKeys.Of(genesis.Limits))
-    {
+        (_committee, _scheme, _identities, _clients, _changes) = (committee, scheme, identities, clients, changes);
+        _opening = opening ?? Block.GenesisCertificate(committee.Chain);
     }
 
     /// <summary>Number of certificate cache hits.</summary>

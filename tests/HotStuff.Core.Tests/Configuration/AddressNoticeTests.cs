@@ -37,13 +37,13 @@ public sealed class AddressNoticeTests
     {
         var book = new AddressBook();
         var validator = Chain.Genesis.Validators[2];
-        Assert.Equal(validator, book.Present(validator));
+        Assert.Null(book.Find(validator));
 
-        Assert.True(book.Take(Say(2, 7)));
-        Assert.False(book.Take(Say(2, 6) with { Address = validator.Address }));
-        Assert.Equal(Moved, book.Present(validator).Address);
-        Assert.True(book.Take(Say(2, 8) with { Address = validator.Address }));
-        Assert.Equal(validator, book.Present(validator));
+        Assert.True(book.Take(Say(2, 7), validator.IdentityKey));
+        Assert.False(book.Take(Say(2, 6) with { Address = validator.Address }, validator.IdentityKey));
+        Assert.Equal(Moved, book.Find(validator)?.Address);
+        Assert.True(book.Take(Say(2, 8) with { Address = validator.Address }, validator.IdentityKey));
+        Assert.Equal(validator.Address, book.Find(validator)?.Address);
     }
 
     private static AddressNotice Say(int replica, long number) =>

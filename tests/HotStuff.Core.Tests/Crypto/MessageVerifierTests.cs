@@ -201,7 +201,7 @@ public sealed class MessageVerifierTests
     {
         var known = new ShareCache();
         var scheme = (Ed25519QuorumScheme)_chain.Genesis.CreateScheme(known);
-        var verifier = new MessageVerifier(_chain.Committee, scheme, new IdentityKeys(_chain.Genesis), known);
+        var verifier = new MessageVerifier(_chain.Committee, scheme, new IdentityKeys(_chain.Genesis));
         var statement = TestChain.Statement(3);
         var complaint = _chain.Complain(0, 4, last: _chain.Vote(0, statement));
         // A signer that caches the shares that replica 0 signs in this process.

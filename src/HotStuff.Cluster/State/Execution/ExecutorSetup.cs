@@ -10,8 +10,6 @@ namespace HotStuff.Cluster;
 /// <summary>The dependencies of the <see cref="ExecutorActor"/>.</summary>
 internal sealed record ExecutorSetup
 {
-    public required ChainId Chain { get; init; }
-
     /// <summary>The initial state.</summary>
     public required ReplicatedState State { get; init; }
 

@@ -11,28 +11,21 @@ internal sealed class AddressBook
     /// <summary>All notices.</summary>
     public IEnumerable<AddressNotice> Notices => Volatile.Read(ref _notices).Values.Select(entry => entry.Notice);
 
-    /// <summary>Returns the validator with its announced address, if any.</summary>
-    public Validator Present(Validator validator) =>
-        Find(validator) is { } notice ? validator with { Address = notice.Address } : validator;
-
-    /// <summary>Stores a verified notice; false if it is not newer than the replica's stored notice.</summary>
-    public bool Take(AddressNotice notice) => Take(notice, identityKey: null);
-
     /// <summary>
-    /// Stores a notice that applies only while the replica has the key that signed it. Dates of different keys are not compared, or a
-    /// stolen key could fix the address for ever.
+    /// Stores a verified notice, unless a newer one is known. It applies only while the replica has the key that signed it. Dates of
+    /// different keys are not compared, or a stolen key could fix the address for ever.
     /// </summary>
-    internal bool Take(AddressNotice notice, string? identityKey) => ImmutableInterlocked.Update(
+    public bool Take(AddressNotice notice, string identityKey) => ImmutableInterlocked.Update(
         ref _notices,
         all => all.TryGetValue(notice.Replica, out var known) && known.IsOf(identityKey) && known.Notice.Number >= notice.Number
             ? all
             : all.SetItem(notice.Replica, new Entry(notice, identityKey)));
 
-    internal AddressNotice? Find(Validator validator) =>
+    public AddressNotice? Find(Validator validator) =>
         Volatile.Read(ref _notices).TryGetValue(validator.Replica, out var one) && one.IsOf(validator.IdentityKey) ? one.Notice : null;
 
-    private sealed record Entry(AddressNotice Notice, string? Key)
+    private sealed record Entry(AddressNotice Notice, string Key)
     {
-        public bool IsOf(string? identityKey) => Key is null || Key == identityKey;
+        public bool IsOf(string identityKey) => Key == identityKey;
     }
 }

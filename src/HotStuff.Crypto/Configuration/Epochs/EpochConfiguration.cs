@@ -83,7 +83,7 @@ internal sealed class EpochConfiguration
     public Validator? Find(ReplicaId replica) => Committee.PositionOf(replica) is var position and >= 0 ? Validators[position] : null;
 
     /// <summary>Creates the validators' quorum signature scheme, with an optional cache of shares that are known to be valid.</summary>
-    public IQuorumScheme CreateScheme(IShareCache? known = null) => Terms.CreateScheme(Committee, known);
+    public IQuorumScheme CreateScheme(ShareCache? known = null) => Terms.CreateScheme(Committee, known);
 
     /// <summary>The validators' identity keys.</summary>
     public IIdentityKeys Identities => _identities;

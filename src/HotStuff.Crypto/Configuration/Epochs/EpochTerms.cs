@@ -52,7 +52,7 @@ internal sealed record EpochTerms(
         Commitments = [.. Commitments.Select(commitment => commitment.ToLowerInvariant())],
     };
 
-    public IQuorumScheme CreateScheme(Committee committee, IShareCache? known) =>
+    public IQuorumScheme CreateScheme(Committee committee, ShareCache? known) =>
         SignatureSuites.Get(Signatures).CreateScheme(committee, [.. Validators.Select(one => one.ShareKey)], Commitments, known);
 
     private static Validator Normalized(Validator validator) => validator with

@@ -93,7 +93,7 @@ public sealed class Genesis
     public void Save(string path) => ConfigurationFile.Replace(path, GenesisFile.Encode(this));
 
     /// <summary>Creates the validators' quorum signature scheme, with an optional cache of shares that are known to be valid.</summary>
-    internal IQuorumScheme CreateScheme(IShareCache? known = null) => Terms.CreateScheme(Committee, known);
+    internal IQuorumScheme CreateScheme(ShareCache? known = null) => Terms.CreateScheme(Committee, known);
 
     /// <inheritdoc/>
     public override string ToString() => $"{Chain} ({ChainId}), {Validators.Length} validators";

@@ -6,7 +6,7 @@ namespace HotStuff.Crypto;
 /// Adds the signature shares that it creates to the verifier's cache, so they need no verification when they come back in quorums and
 /// certificates.
 /// </summary>
-internal sealed class RememberingSigner(IReplicaSigner signer, IShareCache known) : IReplicaSigner
+internal sealed class RememberingSigner(IReplicaSigner signer, ShareCache known) : IReplicaSigner
 {
     public ReplicaId Replica => signer.Replica;
 

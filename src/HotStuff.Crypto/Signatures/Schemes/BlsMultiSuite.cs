@@ -44,7 +44,7 @@ internal sealed class BlsMultiSuite : ISignatureSuite
         BlsSecretKey.TryRead(secret) is { } key ? new BlsShareSigner(key, ShareKeyOf, BlsMultiScheme.Hashes.Of) : null;
 
     public IQuorumScheme CreateScheme(
-        Committee committee, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments, IShareCache? known = null) =>
+        Committee committee, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments, ShareCache? known = null) =>
         new BlsMultiScheme(
             committee, new MultiSignatureKeys(shareKeys.Select(key => BlsKeyText.Read(key[..(2 * BlsPublicKey.Size)])), committee.Quorum));
 

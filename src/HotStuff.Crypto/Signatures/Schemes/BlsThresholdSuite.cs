@@ -49,7 +49,7 @@ internal sealed class BlsThresholdSuite : ISignatureSuite
         BlsSecretKey.TryRead(secret) is { } key ? new BlsShareSigner(key, ShareKeyOf, BlsThresholdScheme.Hashes.Of) : null;
 
     public IQuorumScheme CreateScheme(
-        Committee committee, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments, IShareCache? known = null) =>
+        Committee committee, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments, ShareCache? known = null) =>
         new BlsThresholdScheme(committee, new ThresholdKeys(BlsKeyText.Group(commitments), shareKeys.Count));
 
     private static string ShareKeyOf(BlsSecretKey share) => BlsKeyText.Of(share.ToPublicKey());

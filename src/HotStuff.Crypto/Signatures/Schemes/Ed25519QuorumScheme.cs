@@ -12,14 +12,14 @@ internal sealed class Ed25519QuorumScheme : IQuorumScheme
 
     private readonly Committee _committee;
     private readonly Ed25519PublicKeys _keys;
-    private readonly IShareCache? _known;
+    private readonly ShareCache? _known;
     private long _verifications;
 
     /// <summary>
     /// Imports public share keys of 64 hex digits, in validator order. Shares that are in <paramref name="known"/>, an optional cache of
     /// valid shares, are not verified again.
     /// </summary>
-    public Ed25519QuorumScheme(Committee committee, IReadOnlyList<string> shareKeys, IShareCache? known = null)
+    public Ed25519QuorumScheme(Committee committee, IReadOnlyList<string> shareKeys, ShareCache? known = null)
     {
         if (shareKeys.Count != committee.Size)
             throw new ArgumentException($"{shareKeys.Count} keys for {committee.Size} validators", nameof(shareKeys));

@@ -26,7 +26,7 @@ internal sealed class Ed25519Suite : ISignatureSuite
     public IShareSigner ImportShare(ReadOnlySpan<byte> secret) => new Signer(Ed25519Keys.Import(secret));
 
     public IQuorumScheme CreateScheme(
-        Committee committee, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments, IShareCache? known = null) =>
+        Committee committee, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments, ShareCache? known = null) =>
         new Ed25519QuorumScheme(committee, shareKeys, known);
 
     private sealed class Signer(Key key) : IShareSigner

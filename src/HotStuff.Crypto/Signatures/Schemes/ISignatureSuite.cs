@@ -31,7 +31,7 @@ internal interface ISignatureSuite
     /// Creates the scheme from validated public keys in validator order, with an optional cache of shares that are known to be valid.
     /// </summary>
     IQuorumScheme CreateScheme(
-        Committee committee, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments, IShareCache? known = null);
+        Committee committee, IReadOnlyList<string> shareKeys, IReadOnlyList<string> commitments, ShareCache? known = null);
 }
 
 /// <summary>The keys of a new group.</summary>

@@ -2,8 +2,8 @@ using HotStuff.Consensus;
 
 namespace HotStuff.Crypto;
 
-/// <summary>Bounded cache of valid shares, keyed by SHA-256.</summary>
-internal sealed class ShareCache : IShareCache
+/// <summary>Bounded, thread-safe cache of verified and locally signed shares, keyed by SHA-256.</summary>
+internal sealed class ShareCache
 {
     /// <summary>Default capacity: thousands of views for small committees, tens for large ones.</summary>
     public const int DefaultCapacity = 16_384;
@@ -17,6 +17,7 @@ internal sealed class ShareCache : IShareCache
     /// <summary>Number of cache hits.</summary>
     public long Hits => Interlocked.Read(ref _hits);
 
+    /// <summary>Covers every bit of statement, signer and signature. Reuse the key, because computing it costs a hash.</summary>
     public Digest KeyOf(ReadOnlySpan<byte> statement, SignatureShare share) =>
         DigestCache.KeyOf(share.Signer.Index, statement, share.Signature.Bytes.Span);
 
@@ -29,19 +30,4 @@ internal sealed class ShareCache : IShareCache
     }
 
     public void Add(Digest key) => _known.Add(key);
-}
-
-/// <summary>Thread-safe cache of verified and locally signed shares. It may evict entries, but must have no false positives.</summary>
-internal interface IShareCache
-{
-    /// <summary>
-    /// Computes a cache key that covers every bit of statement, signer and signature. Reuse the key, because computing it costs a hash.
-    /// </summary>
-    Digest KeyOf(ReadOnlySpan<byte> statement, SignatureShare share);
-
-    /// <summary>Whether the share is cached as valid.</summary>
-    bool Contains(Digest key);
-
-    /// <summary>Caches a valid share.</summary>
-    void Add(Digest key);
 }

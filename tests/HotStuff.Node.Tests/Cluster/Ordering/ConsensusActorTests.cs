@@ -217,8 +217,7 @@ public sealed class ConsensusActorTests : ActorTests
         var verifier = new MessageVerifier(
             validators.Genesis.Committee,
             validators.Genesis.CreateScheme(combinesAtOnce ? new ShareCache() : null),
-            new IdentityKeys(validators.Genesis),
-            new ShareCache());
+            new IdentityKeys(validators.Genesis));
         Assert.Equal(combinesAtOnce, verifier.CombinesAtOnce);
         var crypto = ActorOfAsTestActorRef<CryptoActor>(CryptoActor.Props(Setups.Crypto(validators.Genesis) with { Verifier = verifier }));
         var store = new RecordingStore(validators.Genesis.ChainId, _done.Add);

@@ -359,7 +359,7 @@ public sealed class CryptoActorTests : ActorTests
         var batches = Enumerable.Range(1, 1000)
             .Select(first => CommandBatch.Create(genesis.ChainId, first < 1000 ? client : elsewhere, first, new Height(100), [new byte[1]]));
         var shares = new ShareCache();
-        var verifier = new MessageVerifier(genesis.Committee, genesis.CreateScheme(shares), new IdentityKeys(genesis), shares, new ClientKeys());
+        var verifier = new MessageVerifier(genesis.Committee, genesis.CreateScheme(shares), new IdentityKeys(genesis), new ClientKeys());
         var actor = Sys.ActorOf(CryptoActor.Props(Setup() with { Decoder = new WireDecoder(genesis.Committee, DefaultLimits), Verifier = verifier }));
         Introduce(actor);
 
@@ -460,7 +460,7 @@ public sealed class CryptoActorTests : ActorTests
     private IActorRef StartWithFairMailbox(ActorSystem system, SlowClientKeys keys)
     {
         var (genesis, shares) = (Validators.Genesis, new ShareCache());
-        var verifier = new MessageVerifier(genesis.Committee, genesis.CreateScheme(shares), new IdentityKeys(genesis), shares, keys);
+        var verifier = new MessageVerifier(genesis.Committee, genesis.CreateScheme(shares), new IdentityKeys(genesis), keys);
         var setup = Setup() with { Decoder = new WireDecoder(genesis.Committee, DefaultLimits), Verifier = verifier, Time = keys };
         var actor = system.ActorOf(CryptoActor.Props(setup).WithMailbox("fair"));
         Introduce(actor);

@@ -88,7 +88,6 @@ internal static class Setups
 
     public static ExecutorSetup Executor(Genesis genesis, ReplicatedState state, IReplicaStore store) => new()
     {
-        Chain = genesis.ChainId,
         State = state,
         Backend = new HeapState(state, genesis.ChainId, store.Snapshots),
         Height = new(),

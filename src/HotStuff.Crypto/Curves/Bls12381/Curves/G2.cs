@@ -8,8 +8,6 @@ internal static class G2
 {
     public const int CompressedSize = 2 * Fp.Size;
 
-    public const int UncompressedSize = 4 * Fp.Size;
-
     /// <summary>The standard generator.</summary>
     public static readonly Affine<Fp2> Generator = new()
     {
@@ -48,36 +46,11 @@ internal static class G2
         return true;
     }
 
-    /// <summary>Accepts only canonical encodings of finite curve points. Does not check the subgroup.</summary>
-    public static bool TryReadUncompressed(ReadOnlySpan<byte> source, out Affine<Fp2> point)
-    {
-        point = default;
-        return source.Length == UncompressedSize
-            && (source[0] & PointEncoding.Flags) == 0
-            && TryRead(source[..CompressedSize], out point.X)
-            && TryRead(source[CompressedSize..], out point.Y)
-            && IsOnCurve(point);
-    }
-
     /// <summary>Writes 96 bytes.</summary>
     public static void WriteCompressed(in Affine<Fp2> point, Span<byte> destination)
     {
         Write(point.X, destination);
         destination[0] |= (byte)(PointEncoding.Compressed | (Fp2.IsLarge(point.Y) ? PointEncoding.LargeY : 0));
-    }
-
-    /// <summary>Writes 192 bytes.</summary>
-    public static void WriteUncompressed(in Affine<Fp2> point, Span<byte> destination)
-    {
-        Write(point.X, destination);
-        Write(point.Y, destination[CompressedSize..]);
-    }
-
-    public static bool IsOnCurve(in Affine<Fp2> point)
-    {
-        RightSide(point.X, out var right);
-        Fp2.Sqr(point.Y, out var left);
-        return Fp2.Equal(left, right);
     }
 
     /// <summary>Tests for order r with one multiplication by x (Scott, "A note on group membership tests", 2021).</summary>

@@ -28,16 +28,6 @@ internal sealed class BlsPublicKey : IEquatable<BlsPublicKey>
     public static BlsPublicKey? TryRead(ReadOnlySpan<byte> source) =>
         G2.TryReadCompressed(source, out var point) && G2.IsInSubgroup(point) ? new BlsPublicKey(point) : null;
 
-    /// <summary>Sums keys to verify a <see cref="BlsSignature.TryAggregate"/> result. Sound only with proofs of possession.</summary>
-    /// <exception cref="ArgumentException">There are no keys, or the keys cancel each other.</exception>
-    public static BlsPublicKey Aggregate(IEnumerable<BlsPublicKey> keys)
-    {
-        var sum = Point<Fp2>.Infinity;
-        foreach (var key in keys)
-            Point<Fp2>.Add(sum, Point<Fp2>.From(key.Point), out sum);
-        return FromPoint(sum);
-    }
-
     /// <summary>Writes 96 bytes.</summary>
     public void Write(Span<byte> destination) => _encoded.CopyTo(destination);
 

@@ -12,24 +12,6 @@ internal static class BlsSignature
     /// <summary>Size of an uncompressed signature in bytes.</summary>
     public const int UncompressedSize = G1.UncompressedSize;
 
-    /// <summary>
-    /// Sums signatures over one message, for verification with <see cref="BlsPublicKey.Aggregate"/>. Sound only with proofs of possession.
-    /// Inputs and output have 48 or 96 bytes.
-    /// </summary>
-    /// <returns>False if an input is not a curve point, or the sum is infinity.</returns>
-    public static bool TryAggregate(IEnumerable<ReadOnlyMemory<byte>> signatures, Span<byte> aggregate)
-    {
-        var sum = Point<Fp>.Infinity;
-        foreach (var signature in signatures)
-        {
-            if (!TryRead(signature.Span, out var point))
-                return false;
-            Point<Fp>.Add(sum, Point<Fp>.From(point), out sum);
-        }
-
-        return TryWrite(sum, aggregate);
-    }
-
     /// <summary>Reads either encoding, without checking the subgroup.</summary>
     internal static bool TryRead(ReadOnlySpan<byte> signature, out Affine<Fp> point) =>
         signature.Length == CompressedSize ? G1.TryReadCompressed(signature, out point) : G1.TryReadUncompressed(signature, out point);

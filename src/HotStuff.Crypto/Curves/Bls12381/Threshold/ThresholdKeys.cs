@@ -14,29 +14,8 @@ internal sealed class ThresholdKeys : ParticipantKeys
 
     /// <summary>Computes the share keys of participants 1 to <paramref name="participants"/> from the dealer's commitments.</summary>
     public ThresholdKeys(FeldmanCommitments commitments, int participants)
-        : this(commitments, [.. Enumerable.Range(1, participants).Select(commitments.ShareKey)], check: false)
-    {
-    }
-
-    /// <summary>Checks published share keys against the commitments. Participant i's key is at index i - 1.</summary>
-    /// <exception cref="ArgumentException">A key does not match, or there are fewer than the threshold.</exception>
-    public ThresholdKeys(FeldmanCommitments commitments, IReadOnlyList<BlsPublicKey> shareKeys)
-        : this(commitments, [.. shareKeys], check: true)
-    {
-    }
-
-    private ThresholdKeys(FeldmanCommitments commitments, BlsPublicKey[] shareKeys, bool check)
-        : base(shareKeys, commitments.Threshold, MaxParticipants)
-    {
-        for (var i = 0; check && i < shareKeys.Length; i++)
-        {
-            if (!commitments.Verify(i + 1, shareKeys[i]))
-                throw new ArgumentException(
-                    $"the key of participant {i + 1} does not agree with the dealer's commitments", nameof(shareKeys));
-        }
-
+        : base([.. Enumerable.Range(1, participants).Select(commitments.ShareKey)], commitments.Threshold, MaxParticipants) =>
         GroupKey = commitments.GroupKey;
-    }
 
     /// <summary>Verification key of combined signatures.</summary>
     public BlsPublicKey GroupKey { get; }

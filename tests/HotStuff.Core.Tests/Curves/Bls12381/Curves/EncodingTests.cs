@@ -10,7 +10,6 @@ public sealed class EncodingTests
     private static readonly byte[] G1Compressed = Encodings.Compressed(Point<Fp>.From(G1.Generator));
     private static readonly byte[] G1Uncompressed = Encodings.Uncompressed(Point<Fp>.From(G1.Generator));
     private static readonly byte[] G2Compressed = Encodings.Compressed(Point<Fp2>.From(G2.Generator));
-    private static readonly byte[] G2Uncompressed = Encodings.Uncompressed(Point<Fp2>.From(G2.Generator));
 
     private static readonly BigInteger WithCompressedFlag = BigInteger.One << 383;
 
@@ -49,8 +48,6 @@ public sealed class EncodingTests
         { "compressed of G2 with c0 = p", [.. G2Compressed[..48], .. Numbers.Bytes(Numbers.P, 48)] },
         { "compressed of G2 with a flag in c0", With(G2Compressed, 48, bits => bits | 0x80) },
         { "compressed of G2 with c0 + p", [.. G2Compressed[..48], .. Numbers.Bytes(new BigInteger(G2Compressed.AsSpan(48), true, true) + Numbers.P, 48)] },
-        { "uncompressed of G2 with the compressed flag", With(G2Uncompressed, 0, bits => bits | 0x80) },
-        { "uncompressed of G2 with another y", With(G2Uncompressed, 191, bits => bits ^ 1) },
         { "uncompressed infinity of G2", [0x40, .. new byte[191]] },
         { "192 zeros", new byte[192] },
     };
@@ -69,7 +66,6 @@ public sealed class EncodingTests
         if (!what.Contains("of G1", StringComparison.Ordinal))
         {
             Assert.False(G2.TryReadCompressed(bytes, out _), what);
-            Assert.False(G2.TryReadUncompressed(bytes, out _), what);
             Assert.Null(BlsPublicKey.TryRead(bytes));
         }
     }
@@ -80,7 +76,6 @@ public sealed class EncodingTests
         Assert.True(G1.TryReadCompressed(G1Compressed, out _));
         Assert.True(G1.TryReadUncompressed(G1Uncompressed, out _));
         Assert.True(G2.TryReadCompressed(G2Compressed, out _));
-        Assert.True(G2.TryReadUncompressed(G2Uncompressed, out _));
         Assert.True(G1.TryReadCompressed([0x80, .. new byte[46], 4], out _));
         Assert.NotNull(BlsPublicKey.TryRead(G2Compressed));
     }
@@ -110,8 +105,6 @@ public sealed class EncodingTests
                 Assert.True(Point<Fp2>.Equal(q, Point<Fp2>.From(q1)));
                 Assert.True(G1.TryReadUncompressed(Encodings.Uncompressed(p), out p1));
                 Assert.True(Point<Fp>.Equal(p, Point<Fp>.From(p1)));
-                Assert.True(G2.TryReadUncompressed(Encodings.Uncompressed(q), out q1));
-                Assert.True(Point<Fp2>.Equal(q, Point<Fp2>.From(q1)));
                 Point<Fp>.Neg(p, out p);
                 Point<Fp2>.Neg(q, out q);
             }
@@ -140,22 +133,16 @@ public sealed class EncodingTests
                 G2.WriteCompressed(q, written);
                 Assert.Equal(bytes, written);
             }
-
-            if (G2.TryReadUncompressed(bytes, out q))
-            {
-                G2.WriteUncompressed(q, written);
-                Assert.Equal(bytes, written);
-            }
         },
         iter: TestDepth.Of(3000));
 
     private static Gen<byte[]> Random => Gen.Int[0, 4].SelectMany(kind => Gen.Byte.Array[kind switch { 0 => 48, 1 => 96, 2 => 192, 3 => 47, _ => 100 }])
         .Select(Gen.Int[0, 7], (bytes, flags) => With(bytes, 0, bits => (bits & 0x1f) | (flags << 5)));
 
-    private static Gen<byte[]> Mutated => Gen.Select(Gen.Int[0, 3], Gen.Int[0, 191], Gen.Byte).Select(
+    private static Gen<byte[]> Mutated => Gen.Select(Gen.Int[0, 2], Gen.Int[0, 95], Gen.Byte).Select(
         (kind, position, bits) =>
         {
-            var bytes = kind switch { 0 => G1Compressed, 1 => G1Uncompressed, 2 => G2Compressed, _ => G2Uncompressed };
+            var bytes = kind switch { 0 => G1Compressed, 1 => G1Uncompressed, _ => G2Compressed };
             return With(bytes, position % bytes.Length, old => old ^ bits);
         });
 

@@ -26,12 +26,4 @@ internal static class Encodings
         G2.WriteCompressed(affine, bytes);
         return bytes;
     }
-
-    public static byte[] Uncompressed(Point<Fp2> point)
-    {
-        var bytes = new byte[G2.UncompressedSize];
-        Assert.True(Point<Fp2>.TryToAffine(point, out var affine));
-        G2.WriteUncompressed(affine, bytes);
-        return bytes;
-    }
 }

@@ -211,8 +211,8 @@ public sealed class ThresholdTests
     {
         using var deal = ThresholdDealer.Deal(3, 5);
         var published = deal.Shares.Select(share => share.ToPublicKey()).ToArray();
-        var keys = new ThresholdKeys(deal.Commitments, published);
-        Assert.Equal(published, Enumerable.Range(1, 5).Select(deal.Keys().ShareKey));
+        var keys = deal.Keys();
+        Assert.Equal(published, Enumerable.Range(1, 5).Select(keys.ShareKey));
         Assert.Equal(deal.Commitments.GroupKey, keys.GroupKey);
         for (var i = 1; i <= 5; i++)
         {
@@ -222,9 +222,8 @@ public sealed class ThresholdTests
         }
 
         using var other = BlsSecretKey.Generate();
-        Assert.Throws<ArgumentException>(() => new ThresholdKeys(deal.Commitments, [.. published[..4], other.ToPublicKey()]));
-        Assert.Throws<ArgumentException>(() => new ThresholdKeys(deal.Commitments, [.. published.Reverse()]));
-        Assert.Throws<ArgumentException>(() => new ThresholdKeys(deal.Commitments, published[..2]));
+        Assert.False(deal.Commitments.Verify(5, other.ToPublicKey()));
+        Assert.Throws<ArgumentException>(() => new ThresholdKeys(deal.Commitments, 2));
     }
 
     [Theory]
