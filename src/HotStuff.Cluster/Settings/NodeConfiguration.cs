@@ -45,7 +45,7 @@ public static class NodeConfiguration
         IReadOnlyDictionary<string, string>? commandLine,
         IReadOnlyDictionary<string, string> defaults)
     {
-        var config = defaults.Aggregate(Accepted, (config, pair) => Pair(pair.Key, pair.Value).WithFallback(config));
+        var config = defaults.Aggregate(Reference, (config, pair) => Pair(pair.Key, pair.Value).WithFallback(config));
         var substituted = new HashSet<string>(StringComparer.Ordinal);
         if (file is not null)
             config = Checked(HoconFile.Read(file, config, name => environment[name] as string, substituted), file, config);
@@ -83,7 +83,7 @@ public static class NodeConfiguration
             ? WithoutComment(value, Key)
             : null;
 
-        string? InFile() => file is null ? null : HoconFile.Read(file, Accepted, name => environment[name] as string).GetString(Key);
+        string? InFile() => file is null ? null : HoconFile.Read(file, Reference, name => environment[name] as string).GetString(Key);
     }
 
     /// <summary>The key that an environment variable sets: two underscores are a dot, one is a dash.</summary>

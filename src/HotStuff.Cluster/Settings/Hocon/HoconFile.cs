@@ -20,7 +20,7 @@ internal static class HoconFile
     public static Config Read(string path, Config defaults, Func<string, string?> variable, ISet<string>? substituted = null)
     {
         var reading = new Reading();
-        var fields = Spelled(Read(path, depth: 0, place: "", reading), NodeConfiguration.Reference.Root.GetObject());
+        var fields = Spelled(Read(path, depth: 0, place: "", reading), NodeConfiguration.Accepted.Root.GetObject());
         try
         {
             return new HoconSubstitution(fields, defaults, variable) { Substituted = substituted }.Make();

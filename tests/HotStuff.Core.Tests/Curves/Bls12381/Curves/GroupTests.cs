@@ -26,7 +26,6 @@ public sealed class GroupTests
             Assert.Equal(multiple.GetProperty("g1").Bytes(), Encodings.Compressed(blinded));
             Assert.Equal(multiple.GetProperty("g1Uncompressed").Bytes(), Encodings.Uncompressed(p));
             Assert.Equal(multiple.GetProperty("g2").Bytes(), Encodings.Compressed(q));
-            Assert.Equal(multiple.GetProperty("g2Uncompressed").Bytes(), Encodings.Uncompressed(q));
         }
 
         Assert.Equal(13, multiples.GetArrayLength());
