@@ -184,7 +184,8 @@ public abstract class EpochTests(bool isSigned)
     public async Task The_responses_to_a_proposal_have_their_codes()
     {
         await using var cluster = await FakeCluster.StartAsync(isSigned: isSigned);
-        var next = NextEpoch.Draft(EpochChain.Of(cluster.Genesis).Latest, stateMachineVersion: 2);
+        var next = NextEpoch.Draft(EpochChain.Of(cluster.Genesis).Latest, stateMachineVersion: 2)
+            .Approve(cluster.SignerOf(cluster.Genesis.Validators[1]));
         Obstacles[] codes = [Obstacles.Approvals | Obstacles.NewKeys, Obstacles.NewValidators, Obstacles.Declined, Obstacles.NewKeys];
         foreach (var (replica, code) in codes.Index())
             cluster[replica].OnProposed = _ => new("r4 must follow the chain first", code);
