@@ -8,6 +8,8 @@ name: hotstuff
 x-image: &image
   image: hotstuff
   pull_policy: never
+  # As process 1, the program would ignore signals such as SIGABRT, and would not reap orphans.
+  init: true
 
 x-environment: &environment
   HOTSTUFF__GATEWAY__HOST: 0.0.0.0
@@ -147,6 +149,7 @@ services:
 
   client:
     image: hotstuff-laboratory
+    init: true
     build:
       context: ..
       dockerfile: docker/Dockerfile
@@ -162,7 +165,7 @@ services:
     volumes: ["access:/keys:ro"]
 
   prometheus:
-    image: prom/prometheus
+    image: prom/prometheus:v3.16.0
     profiles: ["monitoring"]
     # The user that owns the token file.
     user: "1654"
@@ -171,7 +174,7 @@ services:
     ports: ["127.0.0.1:9090:9090"]
 
   grafana:
-    image: grafana/grafana
+    image: grafana/grafana:13.3.1
     profiles: ["monitoring"]
     environment:
       GF_AUTH_ANONYMOUS_ENABLED: "true"

@@ -11,6 +11,7 @@ before() { awk -v field="$1" '$1 == field && NF == 2 { print $2; exit }' "$outpu
 # The same from a replica that is still running.
 after() { pbm --replica "$survivor" hotstuff view | awk -v field="$1" '$1 == field { print $2 }'; }
 pbm() { compose run --rm -T pbm "$@" < /dev/null; }
+shows() { for _ in $(seq 10); do grep -q "$1" <<< "$(pbm seed-1:9110 cluster show)" && return; sleep 2; done; false; }
 exited() { compose ps --services --status exited | grep -E 'replica|seed' | sort | xargs; }
 
 output=$(mktemp)
@@ -31,5 +32,8 @@ check "a quorum timed out" [ "$(after timeouts)" -gt "$(before timeouts)" ]
 check "pbm kills a seed" pbm seed-2:9110 hotstuff kill
 check "the others executed the command" compose run --rm -T operator kv get colour --dir /keys < /dev/null
 check "the leader and the seed stay down" [ "$(exited)" = "replica-$leader seed-2" ]
-check "they start again" compose start
+check "the dead seed is listed" shows 'seed-2.* unreachable'
+check "the leader starts again" compose start "replica-$leader"
+check "it rejoins beside the dead seed" shows "replica-$leader.*| up | reachable"
+check "the seed starts again" compose start
 check "they become ready" compose up --wait --no-recreate

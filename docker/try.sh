@@ -115,10 +115,8 @@ epoch() { $compose -p $project run --rm -T operator epoch "$@"; }
 epoch draft --genesis /keys/genesis.json --replace 3 --hosts replica-4 --out /keys/next.json
 epoch approve --yes /keys/next.json --genesis /keys/genesis.json --key /key-0/replica-0.key --key /key-1/replica-1.key --key /key-2/replica-2.key
 $compose -p $project run --rm -T keys > "$log" 2>&1 || tail -20 "$log"
-# The epoch does not change yet, but the other replicas now accept connections from the new one.
-epoch submit /keys/next.json --genesis /keys/genesis.json
 $compose -p $project up -d --no-build replica-4 > "$log" 2>&1 || tail -20 "$log"
-holds "the new replica catches up, and the next epoch begins" within epoch submit /keys/next.json --genesis /keys/genesis.json
+holds "the new replica catches up, and the next epoch begins" epoch submit /keys/next.json --genesis /keys/genesis.json
 may_go() { grep -q "r3 may be switched off" <<< "$(epoch status --genesis /keys/genesis.json)"; }
 holds "the old replica may be switched off" within may_go
 # An operator would set these in the file .env.

@@ -7,6 +7,7 @@ name: settlement
 x-company: &company
   image: settlement
   pull_policy: never
+  init: true
   stop_grace_period: 60s
 
 services:

@@ -20,7 +20,7 @@ internal static class NodeShortcuts
     {
         public static OpsSystem Start(
             NodeSettings settings, string host, int port, IReadOnlyList<string> seeds, IReadOnlyList<string>? loggers = null, string role = "replica") =>
-            OpsSystem.Start(settings, host, port, seeds, loggers, role, null, seedInterval: null);
+            OpsSystem.Start(settings, host, port, seeds, loggers, role, null);
     }
 
     extension(CommandTraces)

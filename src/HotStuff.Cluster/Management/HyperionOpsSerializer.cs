@@ -22,10 +22,10 @@ internal sealed class HyperionOpsSerializer(ExtendedActorSystem system) : Serial
     private const byte KnownType = 254;
 
     // The index is the type's number on the wire, so append new types.
-    private static readonly Type[] Messages = [typeof(OpsMessages.Frame), typeof(OpsMessages.Watcher)];
+    private static readonly Type[] Messages = [typeof(OpsMessages.Frame), typeof(OpsMessages.Watcher), typeof(OpsMessages.Invitation)];
     private static readonly Type[][] Fields = [.. Messages.Select(FieldsOf)];
 
-    // Hyperion generates code, and these messages flow only while somebody watches the page.
+    // Hyperion generates code, and these messages flow only while somebody watches the page or a seed is missing.
     private readonly Lazy<Hyperion.Serializer> _hyperion = new(() => new(SerializerOptions.Default
         .WithVersionTolerance(false)
         .WithPreserveObjectReferences(false)
@@ -115,5 +115,15 @@ internal static class OpsMessages
     internal sealed class Watcher
     {
         public int Replica;
+    }
+
+    /// <summary>Asks a node to join the sender's cluster.</summary>
+    internal sealed class Invitation
+    {
+        /// <summary>The number of reachable members.</summary>
+        public int Members;
+
+        /// <summary>The uid of the oldest of them, which identifies the cluster.</summary>
+        public int Oldest;
     }
 }

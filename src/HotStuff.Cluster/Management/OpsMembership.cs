@@ -22,7 +22,7 @@ internal sealed class OpsMembership(
 
     /// <summary>Joins and shares the <paramref name="feed"/> actor's frames. False if it is a member already, or may not join.</summary>
     /// <exception cref="SettingsException">The port cannot be bound.</exception>
-    public bool Join(IActorRef feed)
+    public bool Join(IActorRef feed, bool isRejoining = false)
     {
         lock (_lock)
         {
@@ -34,8 +34,9 @@ internal sealed class OpsMembership(
                 .Select(seed => seed.Address.At(seed.Address.Ports.Ops)).ToList();
             var intervals = IntervalsFor(validators.Count(validator => validator.Address.Host == address.Host));
             var paced = settings with { Ops = settings.Ops with { Akka = settings.Ops.Akka.SafeWithFallback(intervals) } };
-            _ops = OpsSystem.Start(paced, address.Host, address.Ports.Ops, seeds, loggers, "replica", epochs.Keys.ManagementSecurity);
-            _ = _ops.FollowSeedsAsync(() => Join(feed));
+            _ops = OpsSystem.Start(
+                paced, address.Host, address.Ports.Ops, seeds, loggers, "replica", epochs.Keys.ManagementSecurity, isRejoining);
+            _ = _ops.RejoinAsync(() => Join(feed, isRejoining: true));
             _ops.System.ActorOf(FeedExchange.Props(self.Index, () => epochs.Now.Current.NextReplica, feed), "feed");
             return true;
         }
@@ -43,7 +44,11 @@ internal sealed class OpsMembership(
 
     public async ValueTask LeaveAsync()
     {
-        if (Current is { } ops)
+        // The lock waits for a system that is being started to rejoin.
+        OpsSystem? ops;
+        lock (_lock)
+            ops = Current;
+        if (ops is not null)
             await ops.LeaveAsync();
     }
 

@@ -11,22 +11,22 @@ internal sealed class OpsSeed : IManagedNode, IAsyncDisposable
     public const int DefaultPort = 4053;
 
     private readonly Lock _lock = new();
-    private readonly Func<OpsSystem> _start;
+    private readonly Func<bool, OpsSystem> _start;
     private readonly TaskCompletionSource _removed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private OpsSystem _ops;
     private bool _isOver;
 
-    private OpsSeed(Func<OpsSystem> start)
+    private OpsSeed(Func<bool, OpsSystem> start)
     {
         _start = start;
-        _ops = Begin();
+        _ops = Begin(isRejoining: false);
     }
 
     public OpsSystem? Ops => _ops is { HasEnded: false } ops ? ops : null;
 
     public IReadOnlyList<ActorSystem> Systems => Ops is { } ops ? [ops.System] : [];
 
-    /// <summary>Completes when the seed has left or was downed, unless it left to follow the other seeds into a new cluster.</summary>
+    /// <summary>Completes when the seed has left the cluster on request.</summary>
     internal Task WhenRemoved => _removed.Task;
 
     /// <summary>Starts a seed, which is listening on return.</summary>
@@ -38,7 +38,8 @@ internal sealed class OpsSeed : IManagedNode, IAsyncDisposable
     {
         var (host, port) = (settings.Ops.Host ?? "127.0.0.1", settings.Ops.Port == 0 ? DefaultPort : settings.Ops.Port);
         var security = SecurityOf(settings);
-        return new OpsSeed(() => OpsSystem.Start(settings, host, port, [HostNames.WithPort(host, port)], loggers, "seed", security));
+        return new OpsSeed(isRejoining =>
+            OpsSystem.Start(settings, host, port, [HostNames.WithPort(host, port)], loggers, "seed", security, isRejoining));
     }
 
     /// <summary>One line for each setting that has no effect on a seed.</summary>
@@ -73,29 +74,29 @@ internal sealed class OpsSeed : IManagedNode, IAsyncDisposable
         };
     }
 
-    public bool JoinOps()
+    public bool JoinOps() => Join(isRejoining: false);
+
+    private bool Join(bool isRejoining)
     {
         lock (_lock)
         {
             if (_isOver || Ops is not null)
                 return false;
-            _ops = Begin();
+            _ops = Begin(isRejoining);
             return true;
         }
     }
 
-    private OpsSystem Begin()
+    private OpsSystem Begin(bool isRejoining)
     {
-        var ops = _start();
-        _ = ops.FollowSeedsAsync(() => JoinOps());
+        var ops = _start(isRejoining);
         _ = WatchAsync(ops);
         return ops;
     }
 
     private async Task WatchAsync(OpsSystem ops)
     {
-        await ops.System.WhenTerminated;
-        if (!ops.SeedsFound.IsCompleted)
+        if (!await ops.RejoinAsync(() => Join(isRejoining: true)))
             _removed.TrySetResult();
     }
 

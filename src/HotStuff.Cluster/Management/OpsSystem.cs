@@ -17,27 +17,17 @@ internal sealed class OpsSystem
     /// <summary>The system's name, part of every address.</summary>
     public const string Name = "ops";
 
-    private static readonly TimeSpan SeedInterval = TimeSpan.FromSeconds(5);
-
     private readonly OpsMembers.Listing _listing = new();
     private readonly TimeSpan _leaveTimeout;
-    private readonly TaskCompletionSource _seedsFound = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<bool> _rejoins = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private OpsSystem(ActorSystem system, TimeSpan leaveTimeout, IEnumerable<string> seeds, TimeSpan seedInterval)
+    private OpsSystem(ActorSystem system, TimeSpan leaveTimeout, IEnumerable<string> seeds)
     {
         System = system;
         Cluster = Akka.Cluster.Cluster.Get(system);
         _leaveTimeout = leaveTimeout;
         system.ActorOf(OpsMembers.Props(_listing), "members");
-        var others = seeds.Select(Akka.Actor.Address.Parse).Where(seed => seed != Cluster.SelfAddress).ToList();
-        if (others.Count > 0)
-        {
-            var watch = new SeedWatch.Setup(others, () => SeedWatch.ReachableIn(Cluster.State), SeedWatch.CanConnectAsync, _seedsFound);
-            system.ActorOf(SeedWatch.Props(watch with { Interval = seedInterval }), "seed-watch");
-        }
-
-        // Removal ends the membership but not the node, which may rejoin.
-        Cluster.RegisterOnMemberRemoved(() => _ = system.Terminate());
+        system.ActorOf(OpsHealer.Props(this, [.. seeds.Select(Akka.Actor.Address.Parse)]), "healer");
     }
 
     /// <summary>Whether the node has left the cluster, or was downed.</summary>
@@ -55,9 +45,6 @@ internal sealed class OpsSystem
     /// <summary>This node's address: <c>akka.tcp://ops@host:port</c>.</summary>
     public string Address => Cluster.SelfAddress.ToString();
 
-    /// <summary>Completes when the seeds have formed a new cluster, so this member must leave and rejoin.</summary>
-    internal Task SeedsFound => _seedsFound.Task;
-
     /// <summary>The Akka.Cluster leader, if this node sees one. It is unrelated to the consensus leader.</summary>
     public string? Leader => Cluster.State.Leader?.ToString();
 
@@ -72,7 +59,7 @@ internal sealed class OpsSystem
         IReadOnlyList<string>? loggers,
         string role,
         ReplicaSecurity? security = null,
-        TimeSpan? seedInterval = null)
+        bool isRejoining = false)
     {
         if (security is null && settings.Tls == TlsMode.Required)
             throw SettingsReader.Refused("tls", "required", "auto and off, unless this is a seed with hotstuff.ops.secret-file");
@@ -83,6 +70,9 @@ internal sealed class OpsSystem
             seeds = ops.Seeds;
         loggers = ActorLog.Loggers(settings, loggers);
         seeds = [.. seeds.Select(seed => $"akka.tcp://{Name}@{seed}")];
+        // The first seed would found a cluster again before it is invited.
+        var asked = seeds.Except(
+            isRejoining ? [$"akka.tcp://{Name}@{HostNames.WithPort(host, port)}"] : [], StringComparer.OrdinalIgnoreCase);
 
         var config = ConfigurationFactory.ParseString($$"""
             akka.loglevel = {{settings.LogLevel.ToUpperInvariant()}}
@@ -92,7 +82,7 @@ internal sealed class OpsSystem
               public-hostname = "{{HostNames.InAddress(host)}}"
               port = {{port}}
             }
-            akka.cluster.seed-nodes = [{{Quoted(seeds)}}]
+            akka.cluster.seed-nodes = [{{Quoted(asked)}}]
             akka.cluster.roles = ["{{role}}"]
             akka.cluster.app-version = "{{ProgramVersion.OfMember}}"
             """).WithFallback(ops.Akka)
@@ -105,7 +95,7 @@ internal sealed class OpsSystem
             var system = ActorSystem.Create(Name, ActorLog.AddTo(setup, settings));
             var bound = BoundAddresses.Of(system).EndPoints;
             PortLog.Write(system.Log, "management cluster members", "hotstuff.ops.bind-host", ops.BindHost ?? host, bound);
-            return new OpsSystem(system, ops.LeaveTimeout, seeds, seedInterval ?? SeedInterval);
+            return new OpsSystem(system, ops.LeaveTimeout, seeds);
         }
         catch (Exception exception) when (Causes.Find<SocketException>(exception) is { } cause)
         {
@@ -119,43 +109,67 @@ internal sealed class OpsSystem
     /// </summary>
     public async Task LeaveAsync()
     {
+        StayOut();
         if (Cluster.State.Members.Any(member => member.Address != Cluster.SelfAddress))
         {
             using var timeout = new CancellationTokenSource(_leaveTimeout, HostRuntime.Default.Time);
             await Cluster.LeaveAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        await AkkaLogs.DrainAsync(System);
-        await System.Terminate();
+        await TerminateAsync();
     }
 
-    /// <summary>Waits until the seeds form a new cluster, then leaves and rejoins.</summary>
-    /// <param name="join">Starts the replacement system; retried while the port is in use.</param>
-    internal async Task FollowSeedsAsync(Action join)
+    /// <summary>Records that the node leaves on request, and must not rejoin by itself.</summary>
+    internal void StayOut() => _rejoins.TrySetResult(false);
+
+    /// <summary>Terminates the system without leaving. Akka lets a node join again only with a new system.</summary>
+    internal void End(string reason)
     {
-        await SeedsFound;
-        System.Log.Info("rejoining the management cluster, because a seed runs outside it; consensus is not affected");
-        await LeaveAsync();
-        while (true)
+        if (_rejoins.TrySetResult(true))
+            System.Log.Info("rejoining the management cluster, because {0}; consensus is not affected", reason);
+        _ = TerminateAsync();
+    }
+
+    /// <summary>Waits until the system terminates, and then rejoins. Returns false if the node has left on request.</summary>
+    /// <param name="join">Starts the replacement system; retried while the port is in use.</param>
+    internal async Task<bool> RejoinAsync(Action join)
+    {
+        await System.WhenTerminated;
+        StayOut();
+        while (await _rejoins.Task)
         {
             try
             {
                 join();
-                return;
+                return true;
             }
             catch (SettingsException)
             {
                 // The system may need a moment to free the port.
-                await Task.Delay(SeedInterval, HostRuntime.Default.Time);
+                await Task.Delay(TimeSpan.FromSeconds(1), HostRuntime.Default.Time);
             }
         }
+
+        return false;
     }
 
     /// <summary>Asks another member to leave. It is gone when all members have agreed.</summary>
     public void Leave(OpsMember member) => Cluster.Leave(Akka.Actor.Address.Parse(member.Address));
 
-    /// <summary>Removes a member, running or not. This does not affect consensus.</summary>
-    public void Down(OpsMember member) => Cluster.Down(Akka.Actor.Address.Parse(member.Address));
+    /// <summary>Removes a member, running or not. One that can still leave is asked to, because a downed node rejoins.</summary>
+    public void Down(OpsMember member)
+    {
+        if (member is { IsReachable: true, Status: not ("leaving" or "exiting") })
+            Leave(member);
+        else
+            Cluster.Down(Akka.Actor.Address.Parse(member.Address));
+    }
+
+    private async Task TerminateAsync()
+    {
+        await AkkaLogs.DrainAsync(System);
+        await System.Terminate();
+    }
 
     private static string Quoted(IEnumerable<string> values) => string.Join(", ", values.Select(value => $"\"{value}\""));
 }

@@ -12,6 +12,7 @@ x-build: &build
 
 x-replica: &replica
   build: *build
+  init: true
   # The web server waits up to 30 s for open requests, and only then does the replica stop.
   stop_grace_period: 60s
   # Restarts the program, except after a wrong setting (2) or "hotstuff kill" (137), which a restart policy would undo.

@@ -35,8 +35,6 @@ internal static class OpsFrames
     public static TransportRefusal? Judge(ReadOnlyMemory<byte> bytes) => AkkaFrame.TryParse(bytes) switch
     {
         null => TransportRefusal.Malformed,
-        // Reject quarantine notices. With one, an attacker could separate two members until one of them restarts.
-        { Kind: AkkaFrameKind.Quarantined } => TransportRefusal.OutOfPlace,
         { IsSystem: true } => TransportRefusal.SystemMessage,
         { Kind: AkkaFrameKind.Message } message when !IsExpected(message.SerializerId, message.Manifest, message.Payload) =>
             TransportRefusal.Payload,

@@ -17,6 +17,8 @@ public sealed class HyperionOpsSerializerTests : Akka.TestKit.Xunit2.TestKit
         var frame = (OpsMessages.Frame)Through(new OpsMessages.Frame { Replica = 3, Json = [1, 2, 3] });
         Assert.Equal((3, 3), (frame.Replica, frame.Json.Length));
         Assert.Equal(7, ((OpsMessages.Watcher)Through(new OpsMessages.Watcher { Replica = 7 })).Replica);
+        var invitation = (OpsMessages.Invitation)Through(new OpsMessages.Invitation { Members = 5, Oldest = -9 });
+        Assert.Equal((5, -9), (invitation.Members, invitation.Oldest));
     }
 
     [Theory]

@@ -29,35 +29,6 @@ public sealed class OpsSystemTests : IAsyncLifetime
         Assert.All(Enum.GetValues<TransportRefusal>(), reason => Assert.Equal(0, TransportCounters.Of(a.System).Refused(reason)));
     }
 
-    /// <summary>In virtual time: <see cref="SeedWatchTests"/>.</summary>
-    [Fact]
-    [Trait("Run", "long")]
-    public async Task A_member_follows_seeds_that_have_begun_another_cluster()
-    {
-        var (seedPort, port) = (PeerPorts.Next(), PeerPorts.Next());
-        var old = Start(seedPort, "seed");
-        var member = Start(port, "replica");
-        await Eventually.Holds(() => old.Members.Count == 2 && member.Members.Count == 2);
-        var later = member;
-        var following = member.FollowSeedsAsync(() => later = Start(port, "replica"));
-        await old.System.Terminate();
-
-        var seed = Start(seedPort, "seed");
-        await following.WaitAsync(TimeSpan.FromSeconds(60));
-
-        Assert.True(member.HasEnded);
-        Assert.Contains(_log, line => line.StartsWith("rejoining the management cluster", StringComparison.Ordinal));
-        await Eventually.Holds(() => seed.Members.Count == 2 && later.Members.Count == 2);
-
-        OpsSystem Start(int port, string role)
-        {
-            string[] seeds = [$"127.0.0.1:{seedPort}"];
-            var ops = OpsSystem.Start(Logged(Settings("1 s")), "127.0.0.1", port, seeds, null, role, seedInterval: TimeSpan.FromMilliseconds(500));
-            _systems.Add(ops.System);
-            return ops;
-        }
-    }
-
     [Fact]
     public async Task Feed_frames_reach_the_other_members()
     {

@@ -52,12 +52,11 @@ public sealed class OpsGateTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_claim_to_have_quarantined_the_member_ends_the_connection()
+    public async Task A_quarantine_notice_makes_the_member_rejoin()
     {
         using var stranger = await MeetAsync();
         await stranger.SendAsync(AkkaBytes.Control(5));
-        await stranger.EndedAsync();
-        Assert.Equal(1, TransportCounters.Of(_ops.System).Refused(TransportRefusal.OutOfPlace));
+        Assert.True(await _ops.RejoinAsync(() => { }).Soon());
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using HotStuff.Host.Tests.Running;
 
@@ -15,20 +16,30 @@ internal sealed class ComposeProcesses : IDisposable
 
     public Dictionary<string, TestProcess> Nodes { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>What the nodes have logged since they were ready.</summary>
+    public ConcurrentQueue<(string Node, string Line)> Log { get; } = [];
+
     private int CommandPort => _basePort + 400;
 
     /// <summary>Like <c>docker compose up</c>.</summary>
     public async Task UpAsync()
     {
         await MakeKeysAsync();
-        foreach (var (name, service) in _services.Where(service => service.Key != "keys" && service.Value.Profiles.Count == 0))
-            Nodes[name] = TestProcess.Start(Describe(name, service.Command));
-        foreach (var node in Nodes.Values)
+        await StartAsync([.. _services.Keys.Where(name => name != "keys" && _services[name].Profiles.Count == 0)]);
+    }
+
+    /// <summary>Like <c>docker compose start</c>. It first kills those of the nodes that are running.</summary>
+    public async Task StartAsync(params string[] names)
+    {
+        foreach (var name in names)
+            Nodes.GetValueOrDefault(name)?.Dispose();
+        foreach (var name in names)
+            Nodes[name] = TestProcess.Start(Describe(name, _services[name].Command));
+        foreach (var name in names)
         {
             // Both kinds of node log their process id when all their ports are open.
-            await Processes.LineWithAsync(node.StandardOutput, $", pid {node.Id}");
-            // A full pipe would block the node's log.
-            _ = node.StandardOutput.BaseStream.CopyToAsync(Stream.Null);
+            await Processes.LineWithAsync(Nodes[name].StandardOutput, $", pid {Nodes[name].Id}");
+            _ = ReadLogAsync(name, Nodes[name].StandardOutput);
         }
     }
 
@@ -40,8 +51,12 @@ internal sealed class ComposeProcesses : IDisposable
     }
 
     /// <summary>Calls a node as from the host, with a copy of its token.</summary>
-    public async Task<string> PbmAsync(string node, string command) => (await Tool.RunAsync(
-        ["pbm", $"{HostOf(node)}:{CommandPort}", "--token-file", TokenOf(node), .. command.Split(' ')])).Succeeded();
+    public async Task<string> PbmAsync(string node, string command) => (await TryPbmAsync(node, command)).Succeeded();
+
+    public Task<ProcessResult> TryPbmAsync(string node, string command) =>
+        Tool.RunAsync(["pbm", $"{HostOf(node)}:{CommandPort}", "--token-file", TokenOf(node), .. command.Split(' ')]);
+
+    public string HostOf(string service) => $"127.0.0.{_services.Keys.ToList().IndexOf(service) + 2}";
 
     public void Dispose()
     {
@@ -59,7 +74,11 @@ internal sealed class ComposeProcesses : IDisposable
         return new ProcessResult(process.ExitCode, await output, await error);
     }
 
-    private string HostOf(string service) => $"127.0.0.{_services.Keys.ToList().IndexOf(service) + 2}";
+    private async Task ReadLogAsync(string node, StreamReader output)
+    {
+        while (await output.ReadLineAsync() is { } line)
+            Log.Enqueue((node, line));
+    }
 
     private string TokenOf(string host) => _volumes.File($"keys/tokens/{host}.token");
 

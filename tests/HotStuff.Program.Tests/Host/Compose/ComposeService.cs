@@ -19,6 +19,12 @@ public sealed record ComposeService
 
     public IList<string> Profiles { get; init; } = [];
 
+    public string? Image { get; init; }
+
+    public object? Build { get; init; }
+
+    public bool Init { get; init; }
+
     public string WorkingDir { get; init; } = "/";
 
     public string Restart { get; init; } = "no";

@@ -23,6 +23,19 @@ public sealed class ComposeTests
     [Theory]
     [InlineData("docker/docker-compose.yml")]
     [InlineData("templates/HotStuff.Templates/Service/compose.yaml")]
+    [InlineData("samples/Settlement/compose.yaml")]
+    public void Nodes_run_under_an_init_process_and_each_pulled_image_has_a_version(string file)
+    {
+        var services = ComposeService.AllIn(file).Values.ToArray();
+        var built = services.Where(service => service.Build is not null).Select(service => service.Image).ToArray();
+
+        Assert.All(services.Where(service => service.Ports.Count > 0 && built.Contains(service.Image)), node => Assert.True(node.Init));
+        Assert.All(services.Select(service => service.Image).Except(built), image => Assert.Matches(@":v?\d+\.\d+\.\d+$", image));
+    }
+
+    [Theory]
+    [InlineData("docker/docker-compose.yml")]
+    [InlineData("templates/HotStuff.Templates/Service/compose.yaml")]
     public void Every_node_publishes_its_command_port_and_requires_a_token(string file)
     {
         var nodes = ComposeService.AllIn(file).Where(service => service.Key.Split('-')[0] is "replica" or "seed").ToArray();
