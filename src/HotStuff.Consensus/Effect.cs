@@ -6,7 +6,7 @@ namespace HotStuff.Consensus;
 /// An action requested by the replica. Effects run in order, and each <see cref="Persist"/> must complete before later ones start.
 /// Combining votes or complaints and broadcasting <see cref="NextView"/> need not wait: they do not depend on the record.
 /// </summary>
-internal abstract record Effect
+internal closed record Effect
 {
     /// <summary>Write the safety record and the block atomically and durably.</summary>
     public sealed record Persist(SafetyRecord Record, Block? Block) : Effect;
@@ -132,6 +132,9 @@ internal abstract record Effect
     /// <summary>Count a rejected input.</summary>
     public sealed record Refused(Refusal Reason, ReplicaId From, View View) : Effect;
 }
+
+/// <summary>An effect that a Byzantine behaviour delays. Stopping the replica cancels it.</summary>
+internal sealed record DelayedEffect(TimeSpan After, Effect Effect) : Effect;
 
 /// <summary>Cause of a view entry.</summary>
 internal enum EntryReason

@@ -3,7 +3,7 @@ namespace HotStuff.Consensus;
 /// <summary>Two signed statements that no honest replica makes together, even across restarts. Verifiable with the genesis file.</summary>
 /// <param name="Culprit">Their signer.</param>
 /// <param name="View">Their view, or 0.</param>
-internal abstract record Evidence(ReplicaId Culprit, View View)
+internal closed record Evidence(ReplicaId Culprit, View View)
 {
     /// <summary>The statements' epoch. Evidence of a key in two processes has none.</summary>
     internal Epoch? Epoch => this switch

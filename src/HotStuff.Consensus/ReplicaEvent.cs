@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace HotStuff.Consensus;
 
 /// <summary>Input to a replica. Peer messages are <see cref="Verified{T}"/>.</summary>
-internal abstract record ReplicaEvent
+internal closed record ReplicaEvent
 {
     /// <summary>Target epoch, since events may be in flight during a change; null for any.</summary>
     internal abstract Epoch? InEpoch { get; }

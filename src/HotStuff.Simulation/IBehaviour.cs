@@ -32,8 +32,3 @@ internal interface IBehaviour
     /// <summary>Answers a block request; <paramref name="block"/> is the stored block, if any.</summary>
     Block? Answer(BlockId id, Block? block) => block;
 }
-
-/// <summary>Delays a Byzantine effect. Stopping the replica cancels it.</summary>
-/// <param name="After">The non-negative delay.</param>
-/// <param name="Effect">The delayed effect.</param>
-internal sealed record Later(TimeSpan After, Effect Effect) : Effect;

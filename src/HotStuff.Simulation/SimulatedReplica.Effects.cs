@@ -67,7 +67,7 @@ internal sealed partial class SimulatedReplica
             case Effect.EnteredView entered:
                 View = entered.View;
                 break;
-            case Later later:
+            case DelayedEffect later:
                 Schedule(later.After, () => Interpret(later.Effect));
                 break;
             case Effect.RefuseCommands or Effect.Report or Effect.RecordWasOld or Effect.TrustRecord or Effect.ChangeDropped:

@@ -54,16 +54,15 @@ internal sealed class HostileReplica(IConfiguration configuration, IHostApplicat
             }
 
             var instead = behaviour.Instead(self, happened, effects);
-            return HostileFlood.IsDue ? [.. _slowLeader.Instead(self, happened, [.. instead]).Select(ForNode), .. Flood(self, happened)] : instead;
+            return HostileFlood.IsDue ? [.. _slowLeader.Instead(self, happened, [.. instead]).Select(Logged), .. Flood(self, happened)] : instead;
         };
     }
 
-    private static Effect ForNode(Effect effect)
+    private static Effect Logged(Effect effect)
     {
-        if (effect is not Later later)
-            return effect;
-        Console.WriteLine($"delayed a proposal by {later.After.TotalMilliseconds:0} ms");
-        return new DelayedEffect(later.After, later.Effect);
+        if (effect is DelayedEffect later)
+            Console.WriteLine($"delayed a proposal by {later.After.TotalMilliseconds:0} ms");
+        return effect;
     }
 
     private List<Effect> Flood(ByzantineContext self, ReplicaEvent happened)

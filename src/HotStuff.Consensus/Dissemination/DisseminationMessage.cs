@@ -13,7 +13,7 @@ internal enum DisseminationKind : byte
 }
 
 /// <summary>A dissemination message. It is authenticated only by its link; a reassembled proposal is verified like any other.</summary>
-internal abstract record DisseminationMessage
+internal closed record DisseminationMessage
 {
     private const int LaneBytes = 2 + 8 + 8;
     private const int PlaceBytes = 2 + 2;
@@ -27,7 +27,7 @@ internal abstract record DisseminationMessage
         LaneWatermarks marks => (4 + (8 * marks.Numbers.Length), []),
         CompactProposal one => (12 + one.Header.Length + (LaneBytes * one.Lanes.Length) + (PlaceBytes * one.Order.Length), one.Whole),
         PartsRequest request => (Digest.Size + 4 + (4 * request.Positions.Length), []),
-        _ => (Digest.Size + 4 + (4 * ((Parts)this).Positions.Length), ((Parts)this).Batches),
+        Parts parts => (Digest.Size + 4 + (4 * parts.Positions.Length), parts.Batches),
     };
 
     /// <summary>Decodes untrusted bytes; null if malformed. Batches are slices of the input.</summary>

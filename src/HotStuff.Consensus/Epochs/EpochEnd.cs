@@ -23,8 +23,6 @@ internal sealed record EndShare(EndStatement Statement, SignatureShare Share) : 
     public override ReplicaId From => Share.Signer;
 
     public override Epoch Epoch => Statement.Epoch;
-
-    internal override MessageType Type => MessageType.EndShare;
 }
 
 /// <summary>
@@ -64,6 +62,4 @@ internal sealed record EpochEnd(ReplicaId Sender, Handover Handover) : Consensus
     public override ReplicaId From => Sender;
 
     public override Epoch Epoch => Handover.End.Epoch;
-
-    internal override MessageType Type => MessageType.EpochEnd;
 }

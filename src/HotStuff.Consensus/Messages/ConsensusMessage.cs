@@ -1,30 +1,13 @@
 namespace HotStuff.Consensus;
 
 /// <summary>A protocol message between replicas.</summary>
-internal abstract record ConsensusMessage
+internal closed record ConsensusMessage
 {
     /// <summary>Sender. Authentic once <see cref="Verified{T}"/>, except for the self-certifying <see cref="NextView"/>.</summary>
     public abstract ReplicaId From { get; }
 
     /// <summary>The message's epoch.</summary>
     public virtual Epoch Epoch => Epoch.Genesis;
-
-    internal abstract MessageType Type { get; }
-}
-
-/// <summary>One value for each <see cref="ConsensusMessage"/>. The compiler finds a missing case in a switch over an enum only.</summary>
-internal enum MessageType
-{
-    Proposal,
-    Vote,
-    Complaint,
-    NextView,
-    ViewStatus,
-    ForwardedProposal,
-    Inquiry,
-    Recollection,
-    EndShare,
-    EpochEnd,
 }
 
 /// <summary>A leader's block for its view (paper, algorithm 3: GENERIC).</summary>
@@ -39,8 +22,6 @@ internal sealed record Proposal(Block Block, TimeoutCertificate? EntryCertificat
 
     /// <summary>The signed part, without the block.</summary>
     public SignedProposal Signed => new(new VoteStatement(Block.Epoch, Block.View, Block.Id, Phase.Generic), Signature);
-
-    internal override MessageType Type => MessageType.Proposal;
 }
 
 /// <summary>A replica's vote.</summary>
@@ -51,8 +32,6 @@ internal sealed record Vote(VoteStatement Statement, SignatureShare Share) : Con
     public override ReplicaId From => Share.Signer;
 
     public override Epoch Epoch => Statement.Epoch;
-
-    internal override MessageType Type => MessageType.Vote;
 }
 
 /// <summary>A signed timeout vote (paper: NEW-VIEW).</summary>
@@ -71,8 +50,6 @@ internal sealed record Complaint(
     public override ReplicaId From => Share.Signer;
 
     public override Epoch Epoch => Statement.Epoch;
-
-    internal override MessageType Type => MessageType.Complaint;
 }
 
 /// <summary>
@@ -87,6 +64,4 @@ internal sealed record NextView(ReplicaId Sender, QuorumCertificate HighQc, Time
     public override ReplicaId From => Sender;
 
     public override Epoch Epoch => HighQc.Statement.Epoch;
-
-    internal override MessageType Type => MessageType.NextView;
 }

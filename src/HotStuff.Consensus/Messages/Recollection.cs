@@ -18,8 +18,6 @@ internal sealed record Inquiry(ReplicaId Sender, UInt128 Number) : ConsensusMess
 
     /// <summary>Sender's epoch. Peers in later epochs answer with its handover.</summary>
     public Epoch InEpoch { get; init; }
-
-    internal override MessageType Type => MessageType.Inquiry;
 }
 
 /// <summary>Recovery response to an <see cref="Inquiry"/>.</summary>
@@ -37,8 +35,6 @@ internal sealed record Recollection(
 
     /// <summary>Whether the sender is neither recovering nor below its floor.</summary>
     public bool KnowsItsVotes { get; init; }
-
-    internal override MessageType Type => MessageType.Recollection;
 }
 
 /// <summary>A replica's latest signed statements, as held by a peer.</summary>

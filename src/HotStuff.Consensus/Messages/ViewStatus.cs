@@ -11,8 +11,6 @@ internal sealed record ViewStatus(View View, SignedStatus Signed, TimeoutCertifi
     public override ReplicaId From => Signed.Signer;
 
     public override Epoch Epoch => EntryCertificate.Statement.Epoch;
-
-    internal override MessageType Type => MessageType.ViewStatus;
 }
 
 /// <summary>A replica's promise that this is its final vote below a view. Signed once per view.</summary>
@@ -36,6 +34,4 @@ internal sealed record ForwardedProposal(ReplicaId Sender, Proposal Proposal) : 
     public override ReplicaId From => Sender;
 
     public override Epoch Epoch => Proposal.Epoch;
-
-    internal override MessageType Type => MessageType.ForwardedProposal;
 }

@@ -3,7 +3,7 @@ using System.Collections.Immutable;
 namespace HotStuff.Consensus;
 
 /// <summary>A safety-relevant action. proofs/HotStuff.dfy defines the legal steps (docs/internals/proofs.md).</summary>
-internal abstract record SafetyStep(Epoch Epoch)
+internal closed record SafetyStep(Epoch Epoch)
 {
     /// <summary>The replica started, or began an epoch.</summary>
     public sealed record Started(Epoch Epoch, ReplicaId Replica, string Protocol, ImmutableArray<ReplicaId> Members, RecordOutline Record)

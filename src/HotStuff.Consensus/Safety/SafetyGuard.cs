@@ -99,7 +99,7 @@ internal sealed class SafetyGuard(SigningScope scope, IReplicaSigner signer, Saf
     private void CheckWritten(ConsensusMessage message)
     {
         if (!IsWritten(message))
-            Stop($"send a {message.Type} that no written safety record covers");
+            Stop($"send a {message.GetType().Name} that no written safety record covers");
     }
 
     private bool IsWritten(ConsensusMessage? message) => message switch

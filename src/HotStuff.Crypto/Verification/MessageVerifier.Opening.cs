@@ -9,20 +9,18 @@ internal sealed partial class MessageVerifier
     /// <summary>Verifies a peer message and returns its event; null if the message is rejected.</summary>
     internal ReplicaEvent? Open(ConsensusMessage message, out Refusal refusal)
     {
-#pragma warning disable CS8524 // A default case would hide a missing message type.
-        (var happened, refusal) = message.Type switch
-#pragma warning restore CS8524
+        (var happened, refusal) = message switch
         {
-            MessageType.Proposal => Opened(Begin((Proposal)message)),
-            MessageType.Vote => Opened(Verify(As<Vote>(message)), verified => new VoteReceived(verified)),
-            MessageType.Complaint => Opened(Verify(As<Complaint>(message)), verified => new ComplaintReceived(verified)),
-            MessageType.NextView => Opened(Verify(As<NextView>(message)), verified => new NextViewReceived(verified)),
-            MessageType.ViewStatus => Opened(Verify(As<ViewStatus>(message)), verified => new StatusReceived(verified)),
-            MessageType.ForwardedProposal => Opened(Begin((ForwardedProposal)message)),
-            MessageType.Inquiry => Opened(Verify(As<Inquiry>(message)), verified => new InquiryReceived(verified)),
-            MessageType.Recollection => Opened(Verify(As<Recollection>(message)), verified => new RecollectionReceived(verified)),
-            MessageType.EndShare => Opened(Verify(As<EndShare>(message)), verified => new EndShareReceived(verified)),
-            MessageType.EpochEnd => Opened(Verify(As<EpochEnd>(message)), verified => new EpochEndReceived(verified)),
+            Proposal one => Opened(Begin(one)),
+            Vote => Opened(Verify(As<Vote>(message)), verified => new VoteReceived(verified)),
+            Complaint => Opened(Verify(As<Complaint>(message)), verified => new ComplaintReceived(verified)),
+            NextView => Opened(Verify(As<NextView>(message)), verified => new NextViewReceived(verified)),
+            ViewStatus => Opened(Verify(As<ViewStatus>(message)), verified => new StatusReceived(verified)),
+            ForwardedProposal one => Opened(Begin(one)),
+            Inquiry => Opened(Verify(As<Inquiry>(message)), verified => new InquiryReceived(verified)),
+            Recollection => Opened(Verify(As<Recollection>(message)), verified => new RecollectionReceived(verified)),
+            EndShare => Opened(Verify(As<EndShare>(message)), verified => new EndShareReceived(verified)),
+            EpochEnd => Opened(Verify(As<EpochEnd>(message)), verified => new EpochEndReceived(verified)),
         };
         return happened;
     }

@@ -51,7 +51,6 @@ internal sealed class TestNodeOptions : INodeExtension
     private static EffectFilter Filter(string name, Replica replica)
     {
         var (behaviour, self) = (Behaviours.Create(name, replica.Self.Index), ByzantineContext.Of(replica));
-        return (happened, effects) => behaviour.Instead(self, happened, effects)
-            .Select(effect => effect is Later later ? new DelayedEffect(later.After, later.Effect) : effect);
+        return (happened, effects) => behaviour.Instead(self, happened, effects);
     }
 }

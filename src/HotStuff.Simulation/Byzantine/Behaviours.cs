@@ -30,7 +30,7 @@ internal static class Behaviours
     public static IReadOnlyList<string> Names { get; } =
         [.. Single.Keys, MixedName, Improviser.Name, SelectivelyLateLeader.ToNext, SelectivelyLateLeader.ToOne];
 
-    /// <summary>The behaviours that do not delay effects with <see cref="Later"/>.</summary>
+    /// <summary>The behaviours that do not delay effects with <see cref="DelayedEffect"/>.</summary>
     public static IReadOnlyList<string> WithoutDelays { get; } = [.. Single.Keys.Where(name => name != SlowName), Improviser.Name];
 
     /// <summary>The leaders that only send late.</summary>

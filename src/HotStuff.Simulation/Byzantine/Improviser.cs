@@ -61,7 +61,7 @@ internal sealed class Improviser : Misbehaviour
         Punctuality = 16,
     }
 
-    /// <summary>The maximum delay; zero if the host cannot run <see cref="Later"/>. Delays are then counted in events.</summary>
+    /// <summary>The maximum delay; zero if the host cannot run <see cref="DelayedEffect"/>. Delays are then counted in events.</summary>
     public TimeSpan MaxDelay { get; set; }
 
     /// <summary>Whether the adversary has permanently stopped adding messages.</summary>
@@ -156,7 +156,7 @@ internal sealed class Improviser : Misbehaviour
     private IEnumerable<Effect> Delay(Effect effect)
     {
         if (MaxDelay > TimeSpan.Zero)
-            return [new Later(MaxDelay * Math.Pow(Random.NextDouble(), 3), effect)];
+            return [new DelayedEffect(MaxDelay * Math.Pow(Random.NextDouble(), 3), effect)];
         _deferred.Enqueue((_events + Random.Next(1, 8), effect));
         return [];
     }

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace HotStuff.Simulation;
 
-/// <summary>Chains random behaviours, chosen again for each view. Uses <see cref="Later"/>.</summary>
+/// <summary>Chains random behaviours, chosen again for each view. Uses <see cref="DelayedEffect"/>.</summary>
 internal sealed class Mixed(Notebook notes, Random random, ImmutableArray<IBehaviour> behaviours) : IBehaviour
 {
     private const int MaxConcurrent = 3;

@@ -2,7 +2,7 @@ namespace HotStuff.Simulation;
 
 /// <summary>
 /// Sends one victim its proposal, and its vote for it, only after the view timeout, so that the victim looks slow. The victim is the next
-/// leader, or always the same peer. Uses <see cref="Later"/>.
+/// leader, or always the same peer. Uses <see cref="DelayedEffect"/>.
 /// </summary>
 internal sealed class SelectivelyLateLeader(Notebook notes, Random random, bool toNext) : Misbehaviour(notes, random)
 {
@@ -28,6 +28,6 @@ internal sealed class SelectivelyLateLeader(Notebook notes, Random random, bool 
         }
 
         Effect DelayedForVictim(Effect.Send message, BlockId about) =>
-            _last == (about, message.To) ? new Later(self.Options.Pacemaker.BaseTimeout * Timeouts, message) : message;
+            _last == (about, message.To) ? new DelayedEffect(self.Options.Pacemaker.BaseTimeout * Timeouts, message) : message;
     }
 }

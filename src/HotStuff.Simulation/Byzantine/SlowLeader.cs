@@ -1,6 +1,6 @@
 namespace HotStuff.Simulation;
 
-/// <summary>Proposes just before the view timeout. Uses <see cref="Later"/>.</summary>
+/// <summary>Proposes just before the view timeout. Uses <see cref="DelayedEffect"/>.</summary>
 internal sealed class SlowLeader(Notebook notes, Random random) : Misbehaviour(notes, random)
 {
     private const double ShareOfTimeout = 0.9;
@@ -14,6 +14,6 @@ internal sealed class SlowLeader(Notebook notes, Random random) : Misbehaviour(n
         if (MessageOf(effect) is not Proposal)
             return [effect];
         Act();
-        return [new Later((_timeout ?? self.Options.Pacemaker.BaseTimeout) * ShareOfTimeout, effect)];
+        return [new DelayedEffect((_timeout ?? self.Options.Pacemaker.BaseTimeout) * ShareOfTimeout, effect)];
     }
 }

@@ -104,7 +104,6 @@ internal sealed class CatchUp : IDisposable
         SnapshotDownload snapshot when snapshot.Attempt.Claim.IsOutdatedBy(_setup.History()) => Discard(snapshot.Attempt),
         EvidenceDownload evidence => Continue(evidence) ?? Abandon(evidence.Attempt),
         SnapshotDownload snapshot => Continue(snapshot),
-        _ => throw new ArgumentException($"not a download of a fetch: {download}", nameof(download)),
     };
 
     private Download? Continue(Descent descent)

@@ -1,7 +1,7 @@
 namespace HotStuff.Sync;
 
 /// <summary>An action that the host of <see cref="CatchUp"/> carries out.</summary>
-internal abstract record SyncEffect
+internal closed record SyncEffect
 {
     /// <summary>Sends a request to a peer.</summary>
     public sealed record Send(ReplicaId To, SyncRequest Request) : SyncEffect;

@@ -1,7 +1,7 @@
 namespace HotStuff.Sync;
 
 /// <summary>An input of <see cref="CatchUp"/>.</summary>
-internal abstract record SyncInput
+internal closed record SyncInput
 {
     /// <summary>The protocol is missing blocks. It repeats the request, which is ignored while a fetch runs.</summary>
     public sealed record FetchBlocks(Effect.FetchBlocks Wanted) : SyncInput;

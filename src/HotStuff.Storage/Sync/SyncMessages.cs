@@ -1,14 +1,14 @@
 namespace HotStuff.Sync;
 
 /// <summary>A catch-up message, without its link token and encoding.</summary>
-internal abstract record SyncMessage
+internal closed record SyncMessage
 {
     /// <summary>Chosen by the requester, and repeated in the response.</summary>
     public long Id { get; init; }
 }
 
 /// <summary>A request for blocks or for a piece of a snapshot. A snapshot is named by the digest of its manifest.</summary>
-internal abstract record SyncRequest : SyncMessage
+internal closed record SyncRequest : SyncMessage
 {
     /// <summary>The block <paramref name="Head"/> and its ancestors higher than <paramref name="Above"/>.</summary>
     public sealed record Blocks(BlockId Head, Height Above, int MaxBytes) : SyncRequest
@@ -20,7 +20,7 @@ internal abstract record SyncRequest : SyncMessage
     /// <summary>Committed blocks by height.</summary>
     public sealed record Range(Height First, int Count, int MaxBytes) : SyncRequest;
 
-    public abstract record OfSnapshot(Digest Snapshot) : SyncRequest;
+    public closed record OfSnapshot(Digest Snapshot) : SyncRequest;
 
     public sealed record Manifest(Digest Snapshot, int Piece) : OfSnapshot(Snapshot);
 
@@ -31,7 +31,7 @@ internal abstract record SyncRequest : SyncMessage
 }
 
 /// <summary>An untrusted response. It is empty if the peer lacks the data.</summary>
-internal abstract record SyncResponse : SyncMessage
+internal closed record SyncResponse : SyncMessage
 {
     /// <summary>A peer adds its newest checkpoint if that was requested, or if it has pruned some of the requested blocks.</summary>
     public sealed record Blocks(ImmutableArray<Unverified<Block>> NewestFirst, bool More, Unverified<CheckpointCertificate>? Checkpoint)

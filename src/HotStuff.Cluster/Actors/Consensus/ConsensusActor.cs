@@ -10,9 +10,6 @@ namespace HotStuff.Cluster;
 /// <summary>Replaces the protocol's <paramref name="effects"/> with Byzantine behaviour, for demonstrations.</summary>
 internal delegate IEnumerable<Effect> EffectFilter(ReplicaEvent happened, ImmutableArray<Effect> effects);
 
-/// <summary>An effect that an <see cref="EffectFilter"/> delays. It returns to the consensus actor as a message when it is due.</summary>
-internal sealed record DelayedEffect(TimeSpan After, Effect Effect) : Effect;
-
 /// <summary>
 /// Owns the protocol state. It feeds events to the <see cref="ReplicaDriver"/> and runs the effects in order.
 /// </summary>

@@ -1,5 +1,3 @@
-using HotStuff.Consensus;
-
 namespace HotStuff.Cluster;
 
 /// <summary>Frame kinds: a letter and an encoding version. All replicas must read a version before any writes it.</summary>
@@ -84,7 +82,7 @@ internal static class Manifests
     /// <summary>The manifests of whole messages that every peer supports.</summary>
     public static IReadOnlyList<string> All { get; } =
     [
-        .. Enum.GetValues<MessageType>().Select(WireCodec.ManifestOf),
+        Proposal, Vote, Complaint, NextView, Status, ForwardedProposal, Inquiry, Recollection, EndShare, EpochEnd,
         Forward, BlockRequest, BlockResponse, RangeRequest, RangeResponse,
         CheckpointShare, CheckpointNotice, SnapshotRequest, SnapshotResponse, Hello, LinkProof,
     ];

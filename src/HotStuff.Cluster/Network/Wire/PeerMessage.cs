@@ -6,7 +6,7 @@ namespace HotStuff.Cluster;
 /// <summary>
 /// A well-formed peer message, with lengths, counts and indexes in bounds. Signatures, certificates and tokens are unverified.
 /// </summary>
-internal abstract record PeerMessage : IPeerTraffic, IOwnedTraffic
+internal closed record PeerMessage : IPeerTraffic, IOwnedTraffic
 {
     /// <summary>The claimed sender; always a known replica.</summary>
     public abstract ReplicaId From { get; }
@@ -36,7 +36,7 @@ internal abstract record PeerMessage : IPeerTraffic, IOwnedTraffic
 /// <summary>A message authenticated by the sender's handshake token (see <see cref="PeersSnapshot"/>).</summary>
 /// <param name="Token">The secret for one direction of one link.</param>
 /// <param name="From">The sender.</param>
-internal abstract record TokenMessage(UInt128 Token, ReplicaId From) : PeerMessage
+internal closed record TokenMessage(UInt128 Token, ReplicaId From) : PeerMessage
 {
     public override ReplicaId From { get; } = From;
 

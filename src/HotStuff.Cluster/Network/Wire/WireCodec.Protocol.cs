@@ -1,8 +1,6 @@
 using Google.Protobuf;
 using HotStuff.Consensus;
 
-#pragma warning disable CS8524 // A default case would hide a missing message type.
-
 namespace HotStuff.Network;
 
 /// <summary>An unverified message of the protocol. The token is zero if its type has none.</summary>
@@ -10,7 +8,7 @@ internal sealed record ProtocolMessage(UInt128 Token, ConsensusMessage Message) 
 {
     public override ReplicaId From => Message.From;
 
-    internal override UInt128? LinkToken => WireCodec.HasToken(Message.Type) ? Token : null;
+    internal override UInt128? LinkToken => WireCodec.HasToken(Message) ? Token : null;
 }
 
 /// <content>The messages of the protocol.</content>
@@ -19,51 +17,52 @@ internal partial struct WireCodec
     // FrameReader's buffer can be twice as long as its frame.
     private const int MaxBufferPerBlock = 3;
 
-    public static string ManifestOf(MessageType type) => type switch
+    public static string ManifestOf(ConsensusMessage message) => message switch
     {
-        MessageType.Proposal => Manifests.Proposal,
-        MessageType.Vote => Manifests.Vote,
-        MessageType.Complaint => Manifests.Complaint,
-        MessageType.NextView => Manifests.NextView,
-        MessageType.ViewStatus => Manifests.Status,
-        MessageType.ForwardedProposal => Manifests.ForwardedProposal,
-        MessageType.Inquiry => Manifests.Inquiry,
-        MessageType.Recollection => Manifests.Recollection,
-        MessageType.EndShare => Manifests.EndShare,
-        MessageType.EpochEnd => Manifests.EpochEnd,
+        Consensus.Proposal => Manifests.Proposal,
+        Consensus.Vote => Manifests.Vote,
+        Complaint => Manifests.Complaint,
+        NextView => Manifests.NextView,
+        ViewStatus => Manifests.Status,
+        ForwardedProposal => Manifests.ForwardedProposal,
+        Inquiry => Manifests.Inquiry,
+        Recollection => Manifests.Recollection,
+        EndShare => Manifests.EndShare,
+        EpochEnd => Manifests.EpochEnd,
     };
 
     /// <summary>
     /// Whether a message carries its link's token. The other messages are self-authenticating, and are encoded once for all peers.
     /// </summary>
-    public static bool HasToken(MessageType type) => type is not (MessageType.Proposal or MessageType.NextView or MessageType.EpochEnd);
+    public static bool HasToken(ConsensusMessage message) => message is not (Consensus.Proposal or NextView or EpochEnd);
 
-    public static IMessage WriteMessage(ConsensusMessage message, UInt128 token) => message.Type switch
+    public static IMessage WriteMessage(ConsensusMessage message, UInt128 token) => message switch
     {
-        MessageType.Proposal => Write((Proposal)message),
-        MessageType.Vote => Write((Vote)message, Write(token)),
-        MessageType.Complaint => Write((Complaint)message, token),
-        MessageType.NextView => Write((NextView)message),
-        MessageType.ViewStatus => Write((ViewStatus)message, token),
-        MessageType.ForwardedProposal => Write((ForwardedProposal)message, token),
-        MessageType.Inquiry => Write((Inquiry)message, token),
-        MessageType.Recollection => Write((Recollection)message, token),
-        MessageType.EndShare => Write((EndShare)message, token),
-        MessageType.EpochEnd => Write((EpochEnd)message),
+        Proposal one => Write(one),
+        Vote one => Write(one, Write(token)),
+        Complaint one => Write(one, token),
+        NextView one => Write(one),
+        ViewStatus one => Write(one, token),
+        ForwardedProposal one => Write(one, token),
+        Inquiry one => Write(one, token),
+        Recollection one => Write(one, token),
+        EndShare one => Write(one, token),
+        EpochEnd one => Write(one),
     };
 
-    public ProtocolMessage? ReadMessage(MessageType type, ReadOnlyMemory<byte> frame) => type switch
+    public PeerMessage? ReadMessage(string manifest, ReadOnlyMemory<byte> frame) => manifest switch
     {
-        MessageType.Proposal => ReadProposal(frame),
-        MessageType.Vote => Read(Parse(Wire.Vote.Parser, frame.Span)),
-        MessageType.Complaint => Read(Parse(Wire.Complaint.Parser, frame.Span)),
-        MessageType.NextView => Read(Parse(Wire.NextView.Parser, frame.Span)),
-        MessageType.ViewStatus => Read(Parse(Wire.Status.Parser, frame.Span)),
-        MessageType.ForwardedProposal => Read(Parse(Wire.ForwardedProposal.Parser, frame.Span)),
-        MessageType.Inquiry => Read(Parse(Wire.Inquiry.Parser, frame.Span)),
-        MessageType.Recollection => Read(Parse(Wire.Recollection.Parser, frame.Span)),
-        MessageType.EndShare => Read(Parse(Wire.EndShare.Parser, frame.Span)),
-        MessageType.EpochEnd => Read(Parse(Wire.EpochEnd.Parser, frame.Span)),
+        Manifests.Proposal => ReadProposal(frame),
+        Manifests.Vote => Read(Parse(Wire.Vote.Parser, frame.Span)),
+        Manifests.Complaint => Read(Parse(Wire.Complaint.Parser, frame.Span)),
+        Manifests.NextView => Read(Parse(Wire.NextView.Parser, frame.Span)),
+        Manifests.Status => Read(Parse(Wire.Status.Parser, frame.Span)),
+        Manifests.ForwardedProposal => Read(Parse(Wire.ForwardedProposal.Parser, frame.Span)),
+        Manifests.Inquiry => Read(Parse(Wire.Inquiry.Parser, frame.Span)),
+        Manifests.Recollection => Read(Parse(Wire.Recollection.Parser, frame.Span)),
+        Manifests.EndShare => Read(Parse(Wire.EndShare.Parser, frame.Span)),
+        Manifests.EpochEnd => Read(Parse(Wire.EpochEnd.Parser, frame.Span)),
+        _ => ReadNodeMessage(manifest, frame),
     };
 
     private static Wire.Proposal Write(Proposal proposal) => new()

@@ -9,9 +9,6 @@ namespace HotStuff.Cluster;
 /// </summary>
 internal sealed class WireDecoder
 {
-    private static readonly Dictionary<string, MessageType> Types =
-        Enum.GetValues<MessageType>().ToDictionary(WireCodec.ManifestOf, StringComparer.Ordinal);
-
     // The codec is a mutable struct, so each frame is read with its own copy.
     private readonly WireCodec _codec;
 
@@ -34,9 +31,7 @@ internal sealed class WireDecoder
         PeerMessage? message;
         try
         {
-            message = Types.TryGetValue(frame.Manifest, out var type)
-                ? codec.ReadMessage(type, frame.Bytes)
-                : codec.ReadNodeMessage(frame.Manifest, frame.Bytes);
+            message = codec.ReadMessage(frame.Manifest, frame.Bytes);
         }
         catch (InvalidProtocolBufferException)
         {

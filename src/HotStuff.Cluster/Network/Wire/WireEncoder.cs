@@ -8,10 +8,10 @@ internal static class WireEncoder
 {
     /// <summary>Encodes a message for one peer, with the token <see cref="PeerLink.Own"/>.</summary>
     public static OutboundFrame Encode(ConsensusMessage message, UInt128 token) =>
-        Frame(WireCodec.ManifestOf(message.Type), WireCodec.WriteMessage(message, token));
+        Frame(WireCodec.ManifestOf(message), WireCodec.WriteMessage(message, token));
 
     /// <summary>Encodes a proposal or certificates for broadcast.</summary>
-    public static OutboundFrame Encode(ConsensusMessage message) => WireCodec.HasToken(message.Type)
+    public static OutboundFrame Encode(ConsensusMessage message) => WireCodec.HasToken(message)
         ? throw new ArgumentException($"{message.GetType().Name} has no encoding without a token", nameof(message))
         : Encode(message, default);
 

@@ -32,6 +32,5 @@ internal static class SyncFrames
         SyncResponse.Blocks m => WireEncoder.Encode(new BlockResponse(token, from, m.Id, m.NewestFirst, m.More, m.Checkpoint)),
         SyncResponse.Range m => WireEncoder.Encode(new RangeResponse(token, from, m.Id, m.OldestFirst, m.Certificate)),
         SyncResponse.Piece m => WireEncoder.Encode(new SnapshotResponse(token, from, m.Id, m.Bytes, m.Total)),
-        _ => throw new ArgumentException($"no encoding for {message}", nameof(message)),
     };
 }

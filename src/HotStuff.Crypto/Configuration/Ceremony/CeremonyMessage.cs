@@ -40,7 +40,7 @@ internal sealed record CeremonyMessage(string Session, ReplicaId From, Immutable
 }
 
 /// <summary>Message payload, one type per round.</summary>
-internal abstract record CeremonyBody
+internal closed record CeremonyBody
 {
     private CeremonyBody()
     {

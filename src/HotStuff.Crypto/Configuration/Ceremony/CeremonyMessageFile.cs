@@ -77,7 +77,6 @@ internal static class CeremonyMessageFile
             ["qualified"] = Replicas(confirmation.Qualified),
             ["share"] = confirmation.Share,
         },
-        _ => throw new ArgumentOutOfRangeException(nameof(body)),
     };
 
     private static JsonObject Encode(CeremonyBody.Enrolment enrolment)

@@ -1,7 +1,7 @@
 namespace HotStuff.Sync;
 
 /// <summary>Divides missing data into parts, and verifies the responses. The <see cref="Downloader"/> sends the requests.</summary>
-internal abstract class Download : IDisposable
+internal closed class Download : IDisposable
 {
     /// <summary>
     /// Whether the download waits for slow peers, because restarting is costly. Otherwise it ends when every peer has failed once, and its

@@ -4,7 +4,7 @@ using HotStuff.StateStore;
 namespace HotStuff.Sync;
 
 /// <summary>One of the stages of a snapshot: evidence, manifest, chunks, and pages if the chunks are an index of pages.</summary>
-internal abstract class SnapshotDownload(SnapshotAttempt attempt) : Download
+internal closed class SnapshotDownload(SnapshotAttempt attempt) : Download
 {
     public SnapshotAttempt Attempt { get; } = attempt;
 

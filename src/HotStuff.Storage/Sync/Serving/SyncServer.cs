@@ -15,7 +15,6 @@ internal sealed class SyncServer(
             SyncRequest.Blocks blocks => Answer(peer, blocks),
             SyncRequest.Range range => Answer(peer, range),
             SyncRequest.OfSnapshot piece => Answer(peer, piece),
-            _ => throw new ArgumentException($"not a request: {request}", nameof(request)),
         };
         return response with { Id = request.Id };
     }
@@ -86,7 +85,6 @@ internal sealed class SyncServer(
             SyncRequest.Manifest piece => PieceOf(manifest, piece.Piece),
             SyncRequest.Chunk chunk => new(store.ReadChunk(manifest, chunk.Index)),
             SyncRequest.Pages pages => new(store.ReadPages(manifest, pages.Runs)),
-            _ => throw new ArgumentException($"not a request: {request}", nameof(request)),
         };
     }
 }

@@ -1,4 +1,5 @@
 using HotStuff.Cluster;
+using HotStuff.Consensus;
 using HotStuff.Consensus.Tests;
 
 namespace HotStuff.Network.Tests;
@@ -115,6 +116,16 @@ public sealed class GoldenBytesTests
     {
         var decoder = new WireDecoder(Samples.Committee, Formats.Unsigned.Limits);
         Assert.True(decoder.Decode(new InboundFrame(manifest, Convert.FromHexString(hex)), out var refusal) is not null, $"{refusal}");
+    }
+
+    [Fact]
+    public void Every_message_of_the_protocol_is_read_from_golden_bytes()
+    {
+        var decoder = new WireDecoder(Samples.Committee, Formats.Unsigned.Limits);
+        var read = Golden.Select(row => decoder.Decode(new InboundFrame((string)row[0], Convert.FromHexString((string)row[1])), out _));
+
+        Assert.Empty(typeof(Replica).Assembly.GetTypes().Where(type => type.IsSubclassOf(typeof(ConsensusMessage)))
+            .Except(read.OfType<ProtocolMessage>().Select(one => one.Message.GetType())));
     }
 
     [Fact]

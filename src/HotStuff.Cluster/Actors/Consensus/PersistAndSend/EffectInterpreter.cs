@@ -31,7 +31,7 @@ internal sealed class EffectInterpreter(ConsensusSetup setup, ReplicaDriver driv
         OutboundFrame? shared = null;
         foreach (var link in links)
         {
-            var frame = WireCodec.HasToken(message.Type) ? WireEncoder.Encode(message, link.Own) : shared ??= WireEncoder.Encode(message);
+            var frame = WireCodec.HasToken(message) ? WireEncoder.Encode(message, link.Own) : shared ??= WireEncoder.Encode(message);
             link.Target.Tell(frame, ActorRefs.NoSender);
         }
     }
