@@ -18,12 +18,12 @@ public static class QuickMembership
         }
         """;
 
-    /// <summary>The same for tests in which a member crashes: the others give up on it after a second.</summary>
+    /// <summary>The same for tests in which a member crashes: the others find it unreachable after three seconds.</summary>
     public const string SettingsWithDeath = Settings + """
 
         akka.cluster.failure-detector {
           heartbeat-interval = 100 ms
-          acceptable-heartbeat-pause = 1 s
+          acceptable-heartbeat-pause = 3 s
           expected-response-after = 100 ms
         }
         """;
