@@ -13,11 +13,13 @@ internal sealed class OpsHealer(OpsSystem ops, Address[] seeds) : UntypedActor, 
 {
     // A node that wakes from a pause finds all others unreachable until their next heartbeats arrive.
     private const int TicksBeforeDowning = 3;
+    private const int TicksBeforeOtherInviter = 3;
     private const int TicksBeforeFounding = 10;
 
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
     private Dictionary<UniqueAddress, int> _silentTicks = [];
-    private int _ticksSinceInvitation = 1;
+    private Address? _inviter;
+    private int _ticksSinceInvitation;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -77,7 +79,9 @@ internal sealed class OpsHealer(OpsSystem ops, Address[] seeds) : UntypedActor, 
 
     private void InviteSeeds(ClusterEvent.CurrentClusterState state)
     {
-        foreach (var seed in seeds.Except([_cluster.SelfAddress, .. Live(state).Select(member => member.Address)]))
+        // A seed that has missed the answer to its request is listed, but sees no gossip.
+        var present = Live(state).Select(member => member.Address).Intersect(state.SeenBy);
+        foreach (var seed in seeds.Except([_cluster.SelfAddress, .. present]))
             Context.ActorSelection(Self.Path.ToStringWithAddress(seed)).Tell(InvitationTo(state));
     }
 
@@ -86,10 +90,11 @@ internal sealed class OpsHealer(OpsSystem ops, Address[] seeds) : UntypedActor, 
     {
         if (state.Members.IsEmpty)
         {
-            // Each attempt cancels the one before it, so make one per tick.
-            if (_ticksSinceInvitation > 0)
-                _cluster.Join(Sender.Path.Address);
-            _ticksSinceInvitation = 0;
+            // Asking another member discards the answer of the first.
+            if (_inviter is not null && _inviter != Sender.Path.Address && _ticksSinceInvitation < TicksBeforeOtherInviter)
+                return;
+            (_inviter, _ticksSinceInvitation) = (Sender.Path.Address, 0);
+            _cluster.Join(_inviter);
         }
         else if (state.Members.All(member => member.UniqueAddress.Uid != theirs.Oldest))
         {
@@ -102,7 +107,7 @@ internal sealed class OpsHealer(OpsSystem ops, Address[] seeds) : UntypedActor, 
     }
 
     private static IEnumerable<Member> Live(ClusterEvent.CurrentClusterState state) =>
-        state.Members.Except(state.Unreachable).Where(member => member.Status != MemberStatus.Down);
+        state.Members.Except(state.Unreachable).Where(member => member.Status is not (MemberStatus.Down or MemberStatus.Exiting));
 
     private static OpsMessages.Invitation InvitationTo(ClusterEvent.CurrentClusterState state) =>
         new() { Members = Live(state).Count(), Oldest = (Live(state).Min(Member.AgeOrdering) ?? state.Members[0]).UniqueAddress.Uid };
