@@ -12,7 +12,7 @@ RUN find . -type f ! -name '*.csproj' ! -name '*.props' ! -name '*.targets' ! -n
 FROM sdk AS build
 # The builder sets this argument. A default value here would override it.
 ARG TARGETARCH
-# Benchmarks, fault injection and the simulator are left out. To include them: --build-arg LABORATORY=true
+# Benchmarks and the simulator are left out. To include them: --build-arg LABORATORY=true
 ARG LABORATORY=false
 # Precompiled together with its own runtime, the program starts faster, but the build takes minutes longer.
 ARG SELF_CONTAINED=true

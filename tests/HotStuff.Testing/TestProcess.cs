@@ -59,7 +59,7 @@ public sealed partial class TestProcess : Process
     }
 
     /// <summary>Sends the process a signal, by its number.</summary>
-    public void Signal(int signal) => Assert.Equal(0, SendSignal(Id, signal));
+    public void Signal(int signal) => Assert.True(Signal((PosixSignal)signal));
 
     /// <inheritdoc/>
     protected override void Dispose(bool disposing)
@@ -80,10 +80,6 @@ public sealed partial class TestProcess : Process
         Assert.Equal(0, SetAction(signal, action, before));
         return before;
     }
-
-    [LibraryImport("libc", EntryPoint = "kill")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int SendSignal(int processId, int signal);
 
     [LibraryImport("libc", EntryPoint = "sigaction")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

@@ -41,7 +41,6 @@ internal sealed class NodeCommand : HostCommand
     private readonly Option<string?> _logFile = NewOption.OptionalText(
         "--log-file", "Writes the log to a file instead of the console (hotstuff.log-file.path)", "FILE");
     private readonly Option<bool> _parentPipe = NewOption.Flag("--parent-pipe", "Exits when standard input is closed");
-    private readonly Option<bool> _ownSession = NewOption.Flag("--own-session", "Detaches the process from its terminal");
     private readonly INodeExtension? _extension;
 
     public NodeCommand(INodeExtension? extension = null)
@@ -52,7 +51,7 @@ internal sealed class NodeCommand : HostCommand
         foreach (var option in (Option[])[_config, _genesis, _key, _signer, _epoch, _movedTo, _data, _machine, _state, _archive, _record])
             Options.Add(option);
         // Hidden options, used by the commands that start replicas.
-        foreach (var option in (Option[])[_logFile, _parentPipe, _ownSession, .. extension?.Options ?? []])
+        foreach (var option in (Option[])[_logFile, _parentPipe, .. extension?.Options ?? []])
         {
             option.Hidden = true;
             Options.Add(option);
@@ -71,8 +70,6 @@ internal sealed class NodeCommand : HostCommand
     {
         if (arguments.GetValue(_signer) is not null && arguments.GetValue(_key) is not null)
             throw ProblemException.Usage("--signer cannot be combined with --key: the signer process holds the keys");
-        if (arguments.GetValue(_ownSession))
-            ProcessSignals.LeaveTerminal();
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         if (arguments.GetValue(_parentPipe))
             ParentPipe.Watch(stop);

@@ -6,27 +6,26 @@ namespace HotStuff.CommandLine;
 /// <summary>Terminates, kills, suspends and resumes processes.</summary>
 internal static partial class ProcessSignals
 {
-    private const int SigTerm = 15;
     private const int SigFileSize = 25;
     private const nint Ignore = 1;
 
-    // These two signals have different numbers on BSD systems.
-    private static readonly int SigStop = OperatingSystem.IsMacOS() ? 17 : 19;
-    private static readonly int SigContinue = OperatingSystem.IsMacOS() ? 19 : 18;
+    // PosixSignal has no SIGSTOP, and takes positive values as the system's numbers.
+    private static readonly PosixSignal SigStop = (PosixSignal)(OperatingSystem.IsMacOS() ? 17 : 19);
 
     public static void Terminate(Process process)
     {
         if (!OperatingSystem.IsWindows())
-            _ = Kill(process.Id, SigTerm);
+            process.Signal(PosixSignal.SIGTERM);
         else if (!WindowsStopEvent.TrySignal(process.Id))
             process.Kill();
     }
 
-    /// <summary>Starts a new session, so that the terminal's hangup and Ctrl-C no longer reach this process.</summary>
-    public static void LeaveTerminal()
+    /// <summary>Keeps the terminal's hangup and Ctrl-C from the process that will be started.</summary>
+    public static void Detach(ProcessStartInfo info)
     {
-        if (!OperatingSystem.IsWindows())
-            _ = SetSession();
+        // On Windows it gets a hidden console. With none, each of its children would open a window.
+        info.CreateNoWindow = true;
+        info.StartDetached = !OperatingSystem.IsWindows();
     }
 
     /// <summary>Makes a write beyond <c>ulimit -f</c> fail, instead of killing this process or its children.</summary>
@@ -37,9 +36,13 @@ internal static partial class ProcessSignals
     }
 
     /// <summary>Suspends the process until <see cref="Thaw"/>. Unavailable on Windows.</summary>
-    public static void Freeze(int processId) => _ = Kill(processId, SigStop);
+    public static void Freeze(int processId) => Signal(processId, SigStop);
 
-    public static void Thaw(int processId) => _ = Kill(processId, SigContinue);
+    public static void Thaw(int processId)
+    {
+        if (!OperatingSystem.IsWindows())
+            Signal(processId, PosixSignal.SIGCONT);
+    }
 
     public static async Task WaitOrKillAsync(Process process, TimeSpan bound)
     {
@@ -55,13 +58,11 @@ internal static partial class ProcessSignals
         }
     }
 
-    [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int Kill(int processId, int signal);
-
-    [LibraryImport("libc", EntryPoint = "setsid", SetLastError = true)]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]
-    private static partial int SetSession();
+    private static void Signal(int processId, PosixSignal signal)
+    {
+        using var process = Process.TryGetProcessById(processId, out var running) ? running : null;
+        process?.Signal(signal);
+    }
 
     [LibraryImport("libc", EntryPoint = "signal")]
     [DefaultDllImportSearchPaths(DllImportSearchPath.SafeDirectories)]

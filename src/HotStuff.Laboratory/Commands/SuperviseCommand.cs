@@ -31,7 +31,6 @@ internal sealed class SuperviseCommand : HostCommand
 
     protected override async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellationToken)
     {
-        ProcessSignals.LeaveTerminal();
         var folder = new OwnerFolder(Path.GetDirectoryName(Path.GetFullPath(arguments.GetRequiredValue(_pidFile)))!);
         var program = new ServiceProgram(arguments.GetRequiredValue(_program));
         await using var log = new LogFile(folder.LogFile, Rotation);

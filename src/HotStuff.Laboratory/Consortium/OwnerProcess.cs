@@ -32,8 +32,7 @@ internal sealed class OwnerProcess(OwnerFolder folder, Lazy<ServiceProgram> prog
     {
         File.Delete(folder.StartedFile);
         var info = Executable.StartInfo(["supervise", program.Value.FullPath, folder.PidFile]);
-        // On Windows, closing a console terminates its processes.
-        info.CreateNoWindow = true;
+        ProcessSignals.Detach(info);
         return Process.Start(info)!;
     }
 

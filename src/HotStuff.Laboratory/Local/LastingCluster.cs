@@ -110,11 +110,10 @@ internal sealed class LastingCluster(ClusterDirectory directory, Genesis genesis
 
     private Process Start(ReplicaId id)
     {
-        var info = Executable.StartInfo([.. directory.NodeArguments(id), "--own-session"]);
+        var info = Executable.StartInfo(directory.NodeArguments(id));
         if (EpochFile is not null)
             info.Environment["HOTSTUFF__NEXT_EPOCH_FILE"] = Path.GetFullPath(EpochFile);
-        // The Windows counterpart of --own-session: closing a console terminates its processes.
-        info.CreateNoWindow = true;
+        ProcessSignals.Detach(info);
         return CpuAffinity.Start(info, id.Index, genesis.Committee.Size)
             ?? throw new ProblemException($"replica {id} could not be started");
     }

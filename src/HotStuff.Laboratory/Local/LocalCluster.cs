@@ -58,10 +58,9 @@ internal class LocalCluster(ClusterSpec spec, string? path = null) : IReplicaClu
             _signers[id.Index] ??= ReplicaProcess.Start(id, Replicas.Length, Directory.SignerArguments(id));
         string[] record = Steps is { } folder ? ["--record", folder.FileOf(id)] : [];
         string[] misbehaviour = ByzantineReplica == id ? ["--misbehave", Misbehaviour!] : [];
-        string[] session = OwnSessions ? ["--own-session"] : [];
         string[] typed = spec.Typed ? ["--typed"] : [];
-        string[] options = [.. record, .. misbehaviour, .. session, .. typed, .. further];
-        Replicas[id.Index] = ReplicaProcess.Start(id, Replicas.Length, [.. Directory.NodeArguments(id, spec.Signers), .. options]);
+        string[] arguments = [.. Directory.NodeArguments(id, spec.Signers), .. record, .. misbehaviour, .. typed, .. further];
+        Replicas[id.Index] = ReplicaProcess.Start(id, Replicas.Length, arguments, detached: OwnSessions);
     }
 
     public bool IsRunning(ReplicaId id) => Replicas[id.Index] is { HasExited: false };

@@ -34,10 +34,13 @@ internal sealed class ReplicaProcess : IAsyncDisposable
         line.StartsWith("hotstuff: ", StringComparison.Ordinal) ? line["hotstuff: ".Length..] : line;
 
     /// <summary>Starts a replica that cannot outlive this process. By default, the program is the tool.</summary>
-    public static ReplicaProcess Start(ReplicaId id, int replicas, IEnumerable<string> arguments, string? program = null)
+    public static ReplicaProcess Start(
+        ReplicaId id, int replicas, IEnumerable<string> arguments, string? program = null, bool detached = false)
     {
-        var process = CpuAffinity.Start(Executable.StartInfo([.. arguments, "--parent-pipe"], program), id.Index, replicas)
-            ?? throw new ProblemException($"replica {id} could not be started");
+        var info = Executable.StartInfo([.. arguments, "--parent-pipe"], program);
+        if (detached)
+            ProcessSignals.Detach(info);
+        var process = CpuAffinity.Start(info, id.Index, replicas) ?? throw new ProblemException($"replica {id} could not be started");
         return new ReplicaProcess(id, process);
     }
 
