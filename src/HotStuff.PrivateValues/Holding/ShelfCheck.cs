@@ -123,7 +123,7 @@ internal sealed class ShelfCheck(Holder holder, Holding holding)
             if (holder.Role is HostRole.Leaving or HostRole.Unfit)
                 return null;
             await holding.FetchAsync(ids, isDamaged: false, cancellation);
-            // The fetch skips a value that a caller is fetching, and that caller may give up.
+            // The fetch skips a value that a caller is fetching, or that is revoked. The caller may give up, and the rules grant it again.
             isMissing |= Shelf.Lacking(ids).Count > 0;
         }
 

@@ -76,7 +76,7 @@ internal sealed class ValueRules(MachineState state, PrivateValueTable table)
         var holder = Check(list.Sender, list.Size, MaxPage);
         var visited = (list.Queue is { } queue
             ? Ledger.Queues.QueueOf(holder, list.Sender, queue, list.After).Select(id => (Id: id, IsListed: true))
-            : Ledger.RowsOf(list.Sender, list.After).Select(row => (row.Id, IsListed: row.StateOf(holder) == HolderState.Holding)))
+            : Ledger.RowsOf(list.Sender, list.After).Select(row => (row.Id, IsListed: row.IsAt(holder))))
             .Take(list.Size).ToList();
         return new IdPage(
             [.. visited.Where(one => one.IsListed).Select(one => one.Id)],

@@ -66,6 +66,26 @@ public sealed class SlowHolderTests
     }
 
     [Fact]
+    public async Task A_host_refills_a_lost_value_that_was_revoked_during_the_check_and_is_granted_again()
+    {
+        await using var world = new ValueWorld();
+        var (alpha, _) = (await world.StartAsync("alpha"), await world.StartAsync("beta"));
+        var value = await alpha.StoreAsync("passport", "beta");
+        await world.SettleAsync();
+        await world.StopAsync("beta");
+        Directory.Delete(world.PathOf("beta"), recursive: true);
+        // Gamma has no host, so beta must keep the value for it.
+        await alpha.SendAsync(new ValueWorld.Pass(value.Id, "beta", "gamma"));
+        await world.StartAsync("beta");
+        await world.SettleAsync();
+
+        await alpha.SendAsync(new ValueWorld.Pass(value.Id, "delta", "beta"));
+        await world.SettleAsync();
+
+        Assert.Equal(["alpha", "beta"], world.PlacesOf("passport"));
+    }
+
+    [Fact]
     public async Task A_value_is_reported_while_its_transfer_lasts_and_no_longer_once_it_has_arrived()
     {
         await using var world = new ValueWorld();
