@@ -8,7 +8,6 @@ namespace HotStuff.Benchmarks;
 [MemoryDiagnoser]
 public class Ed25519Benchmarks
 {
-    private readonly ShareCache _known = new();
     private readonly Signed _small = new(4);
     private readonly Signed _large = new(32);
 
@@ -17,7 +16,7 @@ public class Ed25519Benchmarks
 
     /// <summary>By what shares are looked up before they are verified.</summary>
     [Benchmark]
-    public Digest Find_the_key_of_a_share() => _known.KeyOf(_small.Statement, _small.Shares[0]);
+    public Digest Find_the_key_of_a_share() => ShareCache.KeyOf(_small.Statement, _small.Shares[0]);
 
     [Benchmark]
     public bool Verify_a_certificate_of_3() => _small.Scheme.VerifyCombined(_small.Statement, _small.Certificate);

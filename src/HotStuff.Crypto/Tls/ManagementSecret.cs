@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using HotStuff.Consensus;
-using HotStuff.Crypto;
 
 namespace HotStuff.Transport;
 

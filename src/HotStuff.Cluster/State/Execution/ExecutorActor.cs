@@ -1,7 +1,6 @@
 using System.Text;
 using Akka.Actor;
 using Akka.Event;
-using Google.Protobuf;
 using HotStuff.Cluster.Gateway;
 using HotStuff.Consensus;
 using HotStuff.StateMachine;

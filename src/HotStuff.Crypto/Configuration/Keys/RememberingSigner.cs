@@ -13,7 +13,7 @@ internal sealed class RememberingSigner(IReplicaSigner signer, ShareCache known)
     public Signature SignShare(ReadOnlySpan<byte> statement)
     {
         var signature = signer.SignShare(statement);
-        known.Add(known.KeyOf(statement, new SignatureShare(Replica, signature)));
+        known.Add(ShareCache.KeyOf(statement, new SignatureShare(Replica, signature)));
         return signature;
     }
 

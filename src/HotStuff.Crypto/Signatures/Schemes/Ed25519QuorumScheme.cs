@@ -39,7 +39,7 @@ internal sealed class Ed25519QuorumScheme : IQuorumScheme
     {
         if (!_committee.Contains(share.Signer) || share.Signature.Bytes.Length != ShareSize)
             return false;
-        var key = _known?.KeyOf(statement, share) ?? default;
+        var key = _known is null ? default : ShareCache.KeyOf(statement, share);
         if (_known is not null && _known.Contains(key))
             return true;
 

@@ -18,7 +18,7 @@ internal sealed class ShareCache
     public long Hits => Interlocked.Read(ref _hits);
 
     /// <summary>Covers every bit of statement, signer and signature. Reuse the key, because computing it costs a hash.</summary>
-    public Digest KeyOf(ReadOnlySpan<byte> statement, SignatureShare share) =>
+    public static Digest KeyOf(ReadOnlySpan<byte> statement, SignatureShare share) =>
         DigestCache.KeyOf(share.Signer.Index, statement, share.Signature.Bytes.Span);
 
     public bool Contains(Digest key)

@@ -1,5 +1,4 @@
 using System.Security.Cryptography;
-using HotStuff.Crypto;
 
 namespace HotStuff.Transport;
 

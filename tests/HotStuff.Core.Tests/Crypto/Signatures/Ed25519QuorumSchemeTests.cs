@@ -188,6 +188,6 @@ public sealed class Ed25519QuorumSchemeTests
 
         Assert.False(TestChain.Of(4).Genesis.CreateScheme(known).VerifyShare(Statement, bad));
 
-        Assert.False(known.Contains(known.KeyOf(Statement, bad)));
+        Assert.False(known.Contains(ShareCache.KeyOf(Statement, bad)));
     }
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using HotStuff.CommandLine;
 using Xunit.Abstractions;
 
 namespace HotStuff.Host.Tests.Compose;
