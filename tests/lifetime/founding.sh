@@ -54,7 +54,7 @@ restart_with_this_build() {
     # The response quota needs the state on disk.
     add_setting "$owner" 'state.store = disk'
     apply_traits "$owner"
-    tool[$owner]=hotstuff program[$owner]=$ledger
+    tool["$owner"]=hotstuff program["$owner"]=$ledger
   done
   start "${founders[@]}"
   wait_until_ready "${founders[@]}"
