@@ -127,8 +127,8 @@ public sealed class CertificateMutations(ITestOutputHelper output) : MutationTes
         new(
             "ed25519: the signatures in a certificate are not verified",
             Ed25519,
-            "return !isGood.Contains(false);",
-            "return true;",
+            "!VerifyShare(statement, new SignatureShare(signers[i], signature))",
+            "signature.Bytes.IsEmpty",
             ["forgeries ed25519"],
             ["Authentic"]),
         new(
