@@ -98,6 +98,10 @@ internal static class ValueMutants
             "a missing value is not reported",
             new("Holding/Holding.cs", "Missing.Add(result);", "_ = result;"),
             "FalseBytes", "ValuesArrive", firstSeed: 1),
+        Of(
+            "a transfer outlasts the erasure that another host has confirmed",
+            new("Holding/ShelfCheck.cs", "holding.Claims.All.Chunk", "holding.Claims.All.Take(0).Chunk"),
+            "several", "ErasuresArrive", firstSeed: 1274),
     ];
 
     private static Mutant Of(string name, Change change, string faults, string finds, int firstSeed) =>

@@ -32,6 +32,7 @@ internal static class NodeHunts
         .Append(new("nodes: unmounted disks", () => Search("none", script: UnmountedDisks.RunAsync)))
         .Concat(Enum.GetValues<ValueFault>().Select(fault => OfValues($"{fault}", ValueScenario.Of(fault))))
         .Concat([OfValues("none", ValueScenario.Of(default)), OfValues("restore", ValueScenario.Of(default, LifeEvent.Disaster))])
+        .Append(new("values: several", () => Search(new NodeSpec { Replicas = null, Faults = [ValuePlan.Fault] }, seeds: 2_000)))
         .Concat(Members).Append(new(MembershipMutants.Hunt, MembershipMutants.RunTests)).ToDictionary(StringComparer.Ordinal);
 
     private static KeyValuePair<string, Action> OfValues(string name, NodeSpec spec) => new($"values: {name}", () => Search(spec));
@@ -68,9 +69,9 @@ internal static class NodeHunts
         Search(spec with { Adjust = adjust ?? spec.Adjust, Script = script });
     }
 
-    private static void Search(NodeSpec spec)
+    private static void Search(NodeSpec spec, int seeds = Seeds)
     {
-        foreach (var seed in Enumerable.Range(1, Seeds).FromFirstSeed(seed => seed))
+        foreach (var seed in Enumerable.Range(1, seeds).FromFirstSeed(seed => seed))
         {
             if (NodeWorld.Run(seed, spec).Violation is { } violation)
                 throw new InvariantBrokenException(violation.Check, $"seed {seed}: {violation.What}");
