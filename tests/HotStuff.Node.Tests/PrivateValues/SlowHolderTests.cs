@@ -74,7 +74,10 @@ public sealed class SlowHolderTests
         await world.SettleAsync();
         await world.StopAsync("beta");
         Directory.Delete(world.PathOf("beta"), recursive: true);
-        // Gamma has no host, so beta must keep the value for it.
+        // Gamma's host is down, so beta must keep the value for it.
+        await world.StartAsync("gamma");
+        await world.StopAsync("gamma");
+        await world.StartAsync("delta");
         await alpha.SendAsync(new ValueWorld.Pass(value.Id, "beta", "gamma"));
         await world.StartAsync("beta");
         await world.SettleAsync();
@@ -157,7 +160,7 @@ public sealed class SlowHolderTests
         public ValueTask DisposeAsync() => _inner.DisposeAsync();
     }
 
-    /// <summary>Each read from one member takes five seconds, in which the reader must query the chain. The response never breaks.</summary>
+    /// <summary>Each read from one member takes five seconds, and ends when the reader waits again. The response never breaks.</summary>
     private sealed class Trickling(ValueWorld world, ManualTime timers, string slow) : IValueNetwork
     {
         private readonly MemoryNetwork _inner = new();
@@ -184,11 +187,11 @@ public sealed class SlowHolderTests
         {
             public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
             {
-                var before = world.Queries;
+                var before = world.Time.TimersCreated;
                 await Eventually.Holds(() =>
                 {
                     timers.Advance(TimeSpan.FromSeconds(5));
-                    return world.Queries > before;
+                    return world.Time.TimersCreated > before;
                 });
                 world.Time.Shift += TimeSpan.FromSeconds(5);
                 return await base.ReadAsync(buffer[..Math.Min(buffer.Length, 70_000)], CancellationToken.None);

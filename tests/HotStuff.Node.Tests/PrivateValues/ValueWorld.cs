@@ -10,7 +10,6 @@ internal sealed class ValueWorld : IAsyncDisposable
 {
     private readonly TemporaryDirectory _directory = new();
     private readonly List<ValueMember> _members = [];
-    private int _queries;
 
     public ValueWorld(int? format = null) =>
         Chain = new InMemoryClient(Machine, clock: Clock) { TypedFormat = format ?? ProtocolLimits.LatestTypedFormat };
@@ -22,8 +21,6 @@ internal sealed class ValueWorld : IAsyncDisposable
     public InMemoryClient Chain { get; }
 
     public long History { get; private set; }
-
-    public int Queries => Volatile.Read(ref _queries);
 
     /// <summary>The replicas that the epochs list.</summary>
     public Dictionary<int, NodePlace> Nodes { get; } = [];
@@ -133,28 +130,22 @@ internal sealed class ValueWorld : IAsyncDisposable
             inner.SubmitAsync(command, cancellationToken);
 
         public Task<CommandResult> ReadAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) =>
-            Counted(inner.ReadAsync(command, cancellationToken));
+            inner.ReadAsync(command, cancellationToken);
 
         public ValueTask SubmitManyAsync(
             ReadOnlyMemory<ReadOnlyMemory<byte>> commands, IResultSink sink, long tag = 0, CancellationToken cancellationToken = default) =>
             inner.SubmitManyAsync(commands, sink, tag, cancellationToken);
 
         public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, CancellationToken cancellationToken = default) =>
-            Counted(inner.QueryAsync(query, cancellationToken));
+            inner.QueryAsync(query, cancellationToken);
 
         public Task<QueryResult> QueryAsync(ReadOnlyMemory<byte> query, Height atLeast, CancellationToken cancellationToken = default) =>
-            Counted(inner.QueryAsync(query, atLeast, cancellationToken));
+            inner.QueryAsync(query, atLeast, cancellationToken);
 
         public Task<IReadOnlyList<NodeStatus?>> StatusAsync(bool includeDigest, TimeSpan timeout, CancellationToken cancellationToken = default) =>
             inner.StatusAsync(includeDigest, timeout, cancellationToken);
 
         public ValueTask DisposeAsync() => inner.DisposeAsync();
-
-        private T Counted<T>(T call)
-        {
-            Interlocked.Increment(ref world._queries);
-            return call;
-        }
     }
 }
 
@@ -165,12 +156,19 @@ internal sealed class ShiftedRuntime(TimeProvider time) : HostRuntime
 
 internal sealed class ShiftedTime : TimeProvider
 {
+    private int _timersCreated;
+
     public TimeSpan Shift { get; set; }
 
     public TimeProvider Timers { get; set; } = System;
 
-    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-        Timers.CreateTimer(callback, state, dueTime, period);
+    public int TimersCreated => Volatile.Read(ref _timersCreated);
+
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+    {
+        Interlocked.Increment(ref _timersCreated);
+        return Timers.CreateTimer(callback, state, dueTime, period);
+    }
 
     public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Shift;
 
