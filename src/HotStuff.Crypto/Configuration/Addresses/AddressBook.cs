@@ -13,7 +13,7 @@ internal sealed class AddressBook
 
     /// <summary>
     /// Stores a verified notice, unless a newer one is known. It applies only while the replica has the key that signed it. Dates of
-    /// different keys are not compared, or a stolen key could fix the address for ever.
+    /// different keys are not compared, or a stolen key could fix the address permanently.
     /// </summary>
     public bool Take(AddressNotice notice, string identityKey) => ImmutableInterlocked.Update(
         ref _notices,
